@@ -51,7 +51,6 @@ def save_trace(browser: Browser) -> None:
     with tempfile.TemporaryDirectory() as directory, viewer_process(failed_trace(Path(directory))) as viewer:
         page = browser.new_page(viewport={"width": 1280, "height": 720}, device_scale_factor=1.25)
         page.goto(viewer.link)
-        page.get_by_role("link", name="History of ConfigMap default/orders").first.click()
         page.get_by_text("engine: postgres").first.wait_for()
         page.mouse.move(0, 0)
         page.screenshot(path=ROOT / "docs/images/trace.png")

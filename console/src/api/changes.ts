@@ -20,6 +20,8 @@ export interface Change {
   action: string;
   /** Why a controller made the change. */
   reason: string;
+  /** In a trace file, the clients whose watches have received the change. */
+  receivers?: string;
   before: KubeObject | null;
   after: KubeObject | null;
 }

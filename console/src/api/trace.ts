@@ -6,11 +6,14 @@ import type { Tone } from "../components/controls";
 import type { KubeEvent } from "../objects/EventList";
 import type { Change } from "./changes";
 import { request, type Page } from "./http";
+import type { KubeObject } from "./kubernetes";
 
 /** What a session has to know about the trace. All times are in Unix seconds. */
 export interface TraceSession {
   file: string;
   sections: Section[];
+  /** The index of the section on which the page opens. */
+  initial: number;
 }
 
 /** The trace of one server, or of one test. */
@@ -19,9 +22,17 @@ export interface Section {
   start: number;
   end: number;
   kubeVersion: string;
-  /** The number of facts in its summary. */
   failed: boolean;
-  facts: number;
+  hasLogs: boolean;
+}
+
+export interface Summary {
+  /** The statement and the error with which the test has failed, if the trace has them. */
+  failure: string;
+  /** The object of the first wait. */
+  awaited: Fact["object"];
+  topics: { heading: string; facts: Fact[] }[];
+  omissions: string[];
 }
 
 export interface Fact {
@@ -29,22 +40,44 @@ export interface Fact {
   details: string[];
   /** The first object that the fact is about. */
   object: { id: string; title: string } | null;
-  /** The filters of the timeline that select its requests or notes. */
-  filters: Params | null;
+  /** The filters of the timeline that select its rows, and the time of the first. */
+  filters: Params;
 }
 
-/** A request, a note, or a change without a request. */
+/** A request, a note, a wait, some lines of a log, or a change without a request. */
 export interface TimelineRow {
   time: number;
   repeats: number;
-  type: "request" | "change" | "note";
+  /** When the last of the repeated requests ended. */
+  until: number | null;
+  type: "request" | "change" | "note" | "wait" | "log";
   code: number | null;
   action: string;
   target: string;
   /** The ID of the target, if that is an object. */
   object: string | null;
   client: string;
+  /** The lines of a log. */
+  output: string;
   remarks: { label: string; text: string; tone: Tone }[];
+}
+
+export interface Timeline extends Page<TimelineRow> {
+  /** The index on this page of the row at the requested time. It is out of range if that row is on another page. */
+  current: number | null;
+  clients: string[];
+  statuses: string[];
+  /** How many of the selected rows are in each of some equal intervals of the section. */
+  activity: { rows: number; rejected: number }[];
+  waits: { start: number; end: number }[];
+}
+
+/** The changes of an object, and the requests that were rejected or changed nothing. The newest comes first. */
+export interface Writes extends Page<Change | TimelineRow> {
+  /** When a wait for the object ended. */
+  waitEnd: number | null;
+  /** The index on this page of the last write before that, if later ones follow. It may be out of range. */
+  current: number | null;
 }
 
 export interface TracedObject {
@@ -56,15 +89,18 @@ export interface TracedObject {
 }
 
 interface Parts {
-  summary: { topics: { heading: string; facts: Fact[] }[]; omissions: string[] };
-  timeline: Page<TimelineRow> & { clients: string[]; statuses: string[] };
+  summary: Summary;
+  timeline: Timeline;
   /** `absence` says what follows for an object that is not in the list. */
   objects: Page<TracedObject> & { absence: string };
   object: TracedObject & {
     statements: { text: string; time: number | null }[];
     events: { time: number; event: KubeEvent }[];
+    firstRequest: number | null;
+    /** The object at the end of the section, if it existed and the trace has it. */
+    final: KubeObject | null;
   };
-  changes: Page<Change>;
+  writes: Writes;
 }
 
 /** Reads a part of the trace, and reads it again when the parameters change. */

@@ -5,19 +5,23 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { navigate } from "../lib/route";
 import { Icon } from "./Icon";
 
-/** A panel takes the focus when it opens. Escape closes it and gives the focus back. */
+/** A panel takes the focus when it opens, unless `takesFocus` is false. Escape closes it and gives the focus back. */
 export function Panel({
   title,
   controls,
+  takesFocus = true,
   children,
 }: {
   title: string;
   controls?: ComponentChildren;
+  takesFocus?: boolean;
   children: ComponentChildren;
 }) {
   const panel = useRef<HTMLElement>(null);
   const opener = useRef(document.activeElement as HTMLElement | null);
-  useLayoutEffect(() => panel.current!.focus(), []);
+  useLayoutEffect(() => {
+    if (takesFocus) panel.current!.focus();
+  }, []);
 
   function close() {
     navigate({ object: "", changes: "" });

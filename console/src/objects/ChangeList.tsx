@@ -33,8 +33,9 @@ export function ChangeList({ changes, reveal }: { changes: Changes; reveal: bool
   );
 }
 
-function ChangeCard({ change, reveal }: { change: Change; reveal: boolean }) {
-  const { before, after, action, client, reason, repeats } = change;
+/** Shows one change with its writer and its diff. */
+export function ChangeCard({ change, reveal }: { change: Change; reveal: boolean }) {
+  const { before, after, action, client, reason, repeats, receivers } = change;
   const lines = useMemo(() => diffLines(change, reveal), [change.revision, reveal]);
   return (
     <article class="card">
@@ -50,6 +51,7 @@ function ChangeCard({ change, reveal }: { change: Change; reveal: boolean }) {
         {reason && `, because ${reason}`}
       </p>
       {repeats > 0 && <p class="muted">The trace has only counted {counted(repeats, "change")} before this one.</p>}
+      {receivers && <p class="muted">Received by the watches of {receivers}</p>}
       <div class="diff mono">
         {!lines.length && <div>Only managedFields, resourceVersion or generation changed.</div>}
         <ShowMore items={lines} step={200}>

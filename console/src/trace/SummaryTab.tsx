@@ -1,17 +1,24 @@
-/** All facts of a section's summary. */
+/** The failure of a test, and all facts of its section's summary. */
 
 import { Fragment } from "preact";
-import { useTrace, type Fact } from "../api/trace";
+import type { Fact, Summary } from "../api/trace";
 import { ShowMore } from "../components/controls";
 import { Await, EmptyState } from "../components/states";
-import { linkWith, type Params } from "../lib/route";
+import type { Async } from "../lib/hooks";
+import { linkWith } from "../lib/route";
 import { timelineLink } from "./links";
 
-export function SummaryTab({ params: { section } }: { params: Params }) {
+export function SummaryTab({ summary }: { summary: Async<Summary> }) {
   return (
-    <Await state={useTrace("summary", { section })}>
-      {({ topics, omissions }) => (
+    <Await state={summary}>
+      {({ failure, topics, omissions }) => (
         <div class="stack" tabIndex={0}>
+          {failure && (
+            <>
+              <h2>Failure</h2>
+              <pre class="failure tone-error">{failure}</pre>
+            </>
+          )}
           {!topics.length && (
             <EmptyState icon="note" title="No facts">
               The summary of this section is empty. The timeline has its requests and changes.
@@ -37,7 +44,7 @@ function FactCard({ fact: { text, details, object, filters } }: { fact: Fact }) 
       {details.length > 0 && <pre>{details.join("\n")}</pre>}
       <div class="row">
         {object && <a href={linkWith({ object: object.id })}>History of {object.title}</a>}
-        <a href={timelineLink(filters ?? { about: object?.id })}>Show in the timeline</a>
+        <a href={timelineLink(filters)}>Show in the timeline</a>
       </div>
     </article>
   );

@@ -1,55 +1,41 @@
-/** The requests of a section, its notes, and its changes that have no request. */
+/** The requests of a section, its notes, waits and log lines, and its changes that have no request. */
 
-import { useTrace, type TimelineRow } from "../api/trace";
-import { Badge, Search, Select } from "../components/controls";
+import { useTrace, type Section, type Timeline } from "../api/trace";
+import { Checkbox, Search, Select } from "../components/controls";
 import { Pager } from "../components/Pager";
 import { Await, EmptyState } from "../components/states";
-import { counted, formatTime } from "../lib/format";
-import { linkWith, navigate, replaceParams, type Params } from "../lib/route";
+import { navigate, replaceParams, type Params } from "../lib/route";
+import { Row } from "./Row";
+import { useScrollToCurrent } from "./scrolling";
+import { TimeAxis } from "./TimeAxis";
 
-/** URL parameters: `about` (an object's ID, or some words), `client`, `status` and `page`. */
-export function TimelineTab({ params }: { params: Params }) {
-  const { section, about = "", client = "", status = "", page } = params;
-  const state = useTrace("timeline", { section, about, client, status, page });
+/**
+ * URL parameters: `about` (an object's ID, or some words), `client`, `status`, `discovery=shown`, `logs=hidden`, and
+ * either `page` or `at` (a time in Unix seconds).
+ */
+export function TimelineTab({ section, params }: { section: Section; params: Params }) {
+  const { about, client, status, discovery, logs, at, page } = params;
+  const state = useTrace("timeline", { section: params.section, about, client, status, discovery, logs, at, page });
   return (
     <>
-      <div class="toolbar">
-        <Search
-          primary
-          label="Filter by object"
-          value={about}
-          onChange={(about) => replaceParams({ about, page: "" })}
-        />
-        <Select
-          label="Client"
-          placeholder="All"
-          value={client}
-          options={state.value?.clients ?? []}
-          onChange={(client) => navigate({ client, page: "" })}
-        />
-        <Select
-          label="Status"
-          placeholder="All"
-          value={status}
-          options={state.value?.statuses ?? []}
-          onChange={(status) => navigate({ status, page: "" })}
-        />
-      </div>
+      <Filters params={params} timeline={state.value} hasLogs={section.hasLogs} />
       <Await state={state}>
-        {({ items, total, page, pages }) => (
+        {(timeline) => (
           <>
-            {items.length ? (
-              <ol key={page} class="timeline" tabIndex={0}>
-                {items.map((row) => (
-                  <Row row={row} />
-                ))}
-              </ol>
+            <TimeAxis
+              section={section}
+              timeline={timeline}
+              time={Number(at) || (timeline.items[0]?.time ?? section.start)}
+              onChange={(time) => replaceParams({ at: String(time), page: "" })}
+            />
+            {timeline.items.length ? (
+              <Rows timeline={timeline} />
             ) : (
               <EmptyState icon="search" title="Nothing matches">
-                No request, change or note of this section passes the filters.
+                No row of this section passes the filters.
               </EmptyState>
             )}
-            <Pager noun="row" {...{ total, page, pages }} onChange={(page) => navigate({ page: String(page) })} />
+            <Pager noun="row" {...timeline} onChange={(page) => navigate({ page: String(page), at: "" })} />
           </>
         )}
       </Await>
@@ -57,25 +43,55 @@ export function TimelineTab({ params }: { params: Params }) {
   );
 }
 
-function Row({ row: { time, repeats, type, code, action, target, object, client, remarks } }: { row: TimelineRow }) {
+function Filters({ params, timeline, hasLogs }: { params: Params; timeline?: Timeline; hasLogs: boolean }) {
+  const { about = "", client = "", status = "", discovery, logs } = params;
   return (
-    <li>
-      <code class="muted">{formatTime(time)}</code>
-      <Badge tone={code === null ? "note" : code >= 400 ? "error" : "neutral"}>{code ?? type}</Badge>
-      <div>
-        <div class="row spread">
-          <span>
-            <strong>{action}</strong> {object ? <a href={linkWith({ object })}>{target}</a> : target}
-            {repeats > 0 && <span class="muted"> · {counted(repeats + 1, "time")}</span>}
-          </span>
-          {type !== "note" && <span class="muted">{client}</span>}
-        </div>
-        {remarks.map(({ label, text, tone }) => (
-          <p class={`message remark tone-${tone}`}>
-            <strong>{label}:</strong> {text}
-          </p>
-        ))}
-      </div>
-    </li>
+    <div class="toolbar">
+      <Search
+        primary
+        label="Find a name, message or value"
+        value={about}
+        onChange={(about) => replaceParams({ about, page: "" })}
+      />
+      {hasLogs && (
+        <Checkbox
+          label="Logs"
+          value={logs !== "hidden"}
+          onChange={(isShown) => navigate({ logs: isShown ? "" : "hidden", page: "" })}
+        />
+      )}
+      <Checkbox
+        label="Discovery"
+        hint="Successful reads of paths such as /api, /apis, /openapi and /version"
+        value={discovery === "shown"}
+        onChange={(isShown) => navigate({ discovery: isShown ? "shown" : "", page: "" })}
+      />
+      <Select
+        label="Client"
+        placeholder="All"
+        value={client}
+        options={timeline?.clients ?? []}
+        onChange={(client) => navigate({ client, page: "" })}
+      />
+      <Select
+        label="Status"
+        placeholder="All"
+        value={status}
+        options={timeline?.statuses ?? []}
+        onChange={(status) => navigate({ status, page: "" })}
+      />
+    </div>
+  );
+}
+
+/** Lists the rows of a page, scrolled to the current one or else to the first. */
+function Rows({ timeline }: { timeline: Timeline }) {
+  const list = useScrollToCurrent<HTMLOListElement>(timeline);
+  return (
+    <ol ref={list} class="timeline" tabIndex={0}>
+      {timeline.items.map((row, index) => (
+        <Row row={row} isCurrent={index === timeline.current} />
+      ))}
+    </ol>
   );
 }

@@ -1,12 +1,11 @@
 /** The page for a trace file: the summary, the timeline and the objects of a section, beside one object's history. */
 
-import { useEffect } from "preact/hooks";
-import type { Section, TraceSession } from "../api/trace";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { useTrace, type Section, type TraceSession } from "../api/trace";
 import { Select } from "../components/controls";
 import { Tabs } from "../components/Tabs";
 import { escapeInvisible } from "../lib/escaping";
-import { counted } from "../lib/format";
-import { linkTo, useRoute } from "../lib/route";
+import { linkTo, replaceParams, useRoute, type Params } from "../lib/route";
 import { Brand } from "../shell/Header";
 import { ThemeButton } from "../shell/ThemeButton";
 import { HistoryPanel } from "./HistoryPanel";
@@ -15,12 +14,10 @@ import { SummaryTab } from "./SummaryTab";
 import { TimelineTab } from "./TimelineTab";
 
 /** URL parameters: `section` (from 0), `tab` with the filters of that tab, and `object` (an ID) with `details`. */
-export function TraceView({ session: { file, sections } }: { session: TraceSession }) {
+export function TraceView({ session: { file, sections, initial } }: { session: TraceSession }) {
   const route = useRoute();
-  const mostRelevant = sections.find(({ failed }) => failed) ?? sections.find(({ facts }) => facts > 0);
-  const section = sections[Number(route.params.section)] ?? mostRelevant ?? sections[0]!;
+  const section = sections[Number(route.params.section)] ?? sections[initial]!;
   const index = String(sections.indexOf(section));
-  const params = { ...route.params, section: index } as typeof route.params;
   useEffect(() => {
     document.title = escapeInvisible(`${section.title} · ${file} · crdkit`);
   }, [section]);
@@ -29,32 +26,49 @@ export function TraceView({ session: { file, sections } }: { session: TraceSessi
       <header class="header trace-header">
         <Brand />
         <code class="muted grow">{file}</code>
-        {sections.length > 1 && <SectionPicker sections={sections} value={index} tab={params.tab} />}
+        {sections.length > 1 && <SectionPicker sections={sections} value={index} />}
         <ThemeButton />
       </header>
       <main>
-        <div key={index} class="split trace">
-          <div class="pane">
-            <SectionHeading section={section} />
-            <Tabs
-              selected={params.tab}
-              tabs={[
-                {
-                  id: "summary",
-                  label: "Summary",
-                  count: section.facts,
-                  tone: "warning",
-                  content: <SummaryTab params={params} />,
-                },
-                { id: "timeline", label: "Timeline", content: <TimelineTab params={params} /> },
-                { id: "objects", label: "Objects", content: <ObjectsTab params={params} /> },
-              ]}
-            />
-          </div>
-          {params.object && <HistoryPanel key={params.object} params={params} />}
-        </div>
+        <SectionView key={index} section={section} params={{ ...route.params, section: index }} />
       </main>
     </>
+  );
+}
+
+/** Shows a section. If the URL names neither a tab nor an object, it opens the history of the first wait's object. */
+function SectionView({ section, params }: { section: Section; params: Params }) {
+  const summary = useTrace("summary", { section: params.section });
+  // In a narrow window, a panel that takes the focus would scroll the failure out of view.
+  const opensUnasked = useRef(false);
+  useLayoutEffect(() => {
+    opensUnasked.current = !!summary.value && !params.tab && !params.object;
+    if (opensUnasked.current) {
+      replaceParams({ section: params.section, tab: "summary", object: summary.value?.awaited?.id });
+    }
+  });
+  const facts = summary.value?.topics.flatMap(({ facts }) => facts).length;
+  return (
+    <div class="split trace">
+      <div class="pane">
+        <SectionHeading section={section} />
+        <Tabs
+          selected={params.tab}
+          tabs={[
+            {
+              id: "summary",
+              label: "Summary",
+              count: facts,
+              tone: "warning",
+              content: <SummaryTab summary={summary} />,
+            },
+            { id: "timeline", label: "Timeline", content: <TimelineTab section={section} params={params} /> },
+            { id: "objects", label: "Objects", content: <ObjectsTab params={params} /> },
+          ]}
+        />
+      </div>
+      {params.object && <HistoryPanel key={params.object} params={params} takesFocus={!opensUnasked.current} />}
+    </div>
   );
 }
 
@@ -71,10 +85,10 @@ function SectionHeading({ section: { title, start, end, kubeVersion } }: { secti
   );
 }
 
-function SectionPicker({ sections, value, tab }: { sections: Section[]; value: string; tab?: string }) {
+function SectionPicker({ sections, value }: { sections: Section[]; value: string }) {
   function labelOf(option: string) {
-    const { title, facts, failed } = sections[Number(option)]!;
-    return `${Number(option) + 1}. ${failed ? "Failed: " : ""}${title}${facts ? ` (${counted(facts, "fact")})` : ""}`;
+    const { title, failed } = sections[Number(option)]!;
+    return `${Number(option) + 1}. ${failed ? "Failed: " : ""}${title}`;
   }
 
   return (
@@ -83,7 +97,7 @@ function SectionPicker({ sections, value, tab }: { sections: Section[]; value: s
       value={value}
       options={Object.keys(sections)}
       labelOf={labelOf}
-      onChange={(section) => location.assign(linkTo("trace", { section, tab }))}
+      onChange={(section) => location.assign(linkTo("trace", { section }))}
     />
   );
 }

@@ -14,17 +14,19 @@ from crdkit.apiserver.registry.request import Query
 T = TypeVar("T")
 
 
-def number(query: Query, name: str) -> int:
-    """Return a query parameter that counts from 0, which is also its default. Raises `StatusError` (400)."""
-    value = query.first(name) or "0"
+def number(query: Query, name: str, default: int = 0) -> int:
+    """Return a query parameter that counts from 0. Raises `StatusError` (400)."""
+    value = query.first(name) or str(default)
     if not re.fullmatch("[0-9]{1,9}", value):
         raise bad_request(f"{name} must be a number")
     return int(value)
 
 
-def page_of(items: Sequence[T], query: Query, size: int, describe: Callable[[T], JsonObject]) -> JsonObject:
+def page_of(
+    items: Sequence[T], query: Query, size: int, describe: Callable[[T], JsonObject], default_page: int = 0
+) -> JsonObject:
     """Describe the items on the page that a query names, or on the last one if there are fewer. Raises as `number`."""
     pages = max(math.ceil(len(items) / size), 1)
-    page = min(number(query, "page"), pages - 1)
+    page = min(number(query, "page", default_page), pages - 1)
     shown = items[page * size : (page + 1) * size]
     return {"items": list(map(describe, shown)), "total": len(items), "page": page, "pages": pages}

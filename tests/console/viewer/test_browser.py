@@ -6,7 +6,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.console.traces import END, SECTION, change, failed_trace, request, write_trace
+from tests.support.console.traces import END, SECTION, change, failed_trace, log, request, wait, write_trace
 from tests.support.console.ui_process import bearer, viewer_process
 
 pytestmark = pytest.mark.slow
@@ -33,7 +33,7 @@ def visit(page, signed_in):
 def test_facts_lead_to_histories_and_requests(page, visit) -> None:
     visit("")
     expect(page.get_by_role("heading", level=1)).to_have_text("test_databases.py::test_database_gets_its_config")
-    page.get_by_role("link", name="History of ConfigMap default/orders").last.click()
+    expect(page.locator(".failure")).to_contain_text('apiserver.wait_for("ConfigMap", "orders"')
     statements = page.get_by_label("Creation and deletion").get_by_role("listitem")
     expect(statements).to_contain_text([f"Created by {OPERATOR}.", 'because its ownerReference has the UID "orders"'])
 
@@ -44,13 +44,74 @@ def test_facts_lead_to_histories_and_requests(page, visit) -> None:
     page.get_by_role("tab", name="Events").click()
     expect(newest).to_contain_text("It is up")
 
-    for fact, row in (("lacks the rule", "cannot create resource"), ("dropped status", "Dropped: status.endpointURL")):
+    for fact, row in (
+        ("default:operator lacks", "cannot create resource"),
+        ("dropped status", "Dropped: status.endpointURL"),
+    ):
         page.get_by_role("article").filter(has_text=fact).get_by_role("link", name="Show in the timeline").click()
         expect(page.locator(".timeline li")).to_have_text([re.compile(row)])
         page.go_back()
 
     page.get_by_label("Section", exact=True).select_option("0")
     expect(page.get_by_text("No facts")).to_be_visible()
+
+
+@pytest.mark.parametrize("width", [1400, 400])
+def test_link_opens_on_the_failure_of_a_test(page, tmp_path, width) -> None:
+    failed = SECTION | {"failed": True}
+    second = failed | {"title": "test_b", "failure": "assert ready"}
+    lines = [failed, END, second, change("create", "b", 1), request("patch", "b", 422), wait("b", 5), END]
+    page.set_viewport_size({"width": width, "height": 700})
+    with viewer_process(write_trace(tmp_path / "trace", lines), "--test", "test_b") as viewer:
+        page.goto(viewer.link)
+        panel = page.get_by_role("region", name="ConfigMap default/b")
+        expect(panel.locator("article .badge")).to_have_text(["422", "Added"])
+        expect(page.get_by_text("assert ready")).to_be_in_viewport()
+        page.get_by_role("button", name="Close").click()
+        page.reload()
+        expect(page.get_by_text("assert ready")).to_be_visible()
+        expect(panel).to_have_count(0)
+        page.get_by_label("Section", exact=True).select_option("0")
+        expect(page.get_by_text("No facts")).to_be_visible()
+        expect(panel).to_have_count(0)
+
+
+def test_history_opens_at_the_end_of_the_wait(page, tmp_path) -> None:
+    later = [change("update", "a", number, data={"step": str(number)}, time=150) for number in range(2, 20)]
+    lines = [SECTION, change("create", "a", 1, data={"step": "first"}), wait("a", 5), *later, END]
+    with viewer_process(write_trace(tmp_path / "trace", lines)) as viewer:
+        page.goto(viewer.link)
+        expect(page.get_by_text("The wait ended at")).to_be_in_viewport()
+        expect(page.get_by_text("Added")).to_be_in_viewport()
+        page.get_by_role("button", name="Previous").click()
+        expect(page.locator(".diff").first).to_contain_text("19")
+        expect(page.get_by_text("The wait ended at")).to_have_count(0)
+
+
+def test_wait_and_time_axis_lead_to_their_time(page, tmp_path) -> None:
+    output = log(*[(100.1 + number / 4, f"line {number}") for number in range(396)])
+    discovery = request("get", "", resource="", path="/version", time=100)
+    lines = [SECTION, discovery, wait("a", 10, time=190), output, END]
+    with viewer_process(write_trace(tmp_path / "trace", lines)) as viewer:
+        page.goto(viewer.link)
+        page.get_by_role("link", name="Show in the timeline").click()
+        current = page.locator(".timeline [aria-current]")
+        expect(current).to_contain_text("Timed out after: 10.0 s")
+        expect(current).to_be_in_viewport()
+        expect(page.get_by_text("line 320")).to_be_in_viewport()
+
+        axis = page.get_by_role("slider", name="Time")
+        axis.click(position={"x": axis.bounding_box()["width"] * 40 / 99, "y": 10})
+        expect(current).to_contain_text("line 160")
+        expect(current).to_be_in_viewport()
+        axis.press("ArrowRight")
+        expect(current).to_contain_text("line 164")
+
+        page.get_by_label("Logs").uncheck()
+        page.get_by_role("searchbox").clear()
+        expect(page.locator(".timeline .badge")).to_have_text(["wait"])
+        page.get_by_label("Discovery").check()
+        expect(page.locator(".timeline .badge")).to_have_text(["200", "wait"])
 
 
 def test_timeline_keeps_its_filters_in_the_url(page, visit) -> None:
@@ -60,17 +121,17 @@ def test_timeline_keeps_its_filters_in_the_url(page, visit) -> None:
     expect(rows.locator(".badge")).to_have_text(["404", "403", "404"])
     page.get_by_label("Status").select_option("")
     page.get_by_label("Client").select_option(OPERATOR)
-    page.get_by_label("Filter by object").press_sequentially("configmap orders")
+    page.get_by_label("Find a name, message or value").press_sequentially("configmap engine")
     page.reload()
     expect(rows).to_have_text([re.compile("201create ConfigMap default/orders")])
 
 
-def test_object_that_never_existed(page, visit) -> None:
+def test_object_that_nobody_created(page, visit) -> None:
     visit("tab=objects")
     page.get_by_role("link", name="ConfigMap default/defaults").click()
-    expect(page.get_by_label("Creation and deletion")).to_contain_text(re.compile("did not exist.*Nobody created"))
+    expect(page.get_by_label("Creation and deletion")).to_contain_text(re.compile("did not exist.*Nobody has created"))
     page.get_by_label("Find a kind or name").fill("typo")
-    expect(page.get_by_role("status").filter(has_text="no such object")).to_contain_text("It never existed, unless")
+    expect(page.get_by_role("status").filter(has_text="no such object")).to_contain_text("It may have existed before")
 
 
 @pytest.mark.parametrize(("theme", "width"), [("light", 1400), ("dark", 400)])
@@ -78,7 +139,11 @@ def test_accessibility(page, visit, axe_source, theme, width) -> None:
     page.emulate_media(color_scheme=theme)
     page.set_viewport_size({"width": width, "height": 900})
     page.add_init_script(axe_source)
-    for tab, loaded in {"summary": "lacks the rule", "timeline": "Forbidden:", "objects": "Last known state"}.items():
+    for tab, loaded in {
+        "summary": "default:operator lacks",
+        "timeline": "Forbidden:",
+        "objects": "Last known state",
+    }.items():
         visit(f"tab={tab}&object=configmaps/default/orders")
         for text in (loaded, "engine: postgres"):
             page.get_by_text(text).first.wait_for()
@@ -96,25 +161,28 @@ def test_hostile_strings_are_escaped(page, tmp_path) -> None:
     texts = dict.fromkeys(("user", "manager", "reason"), HOSTILE)
     event = {"involvedObject": {"kind": "ConfigMap", "namespace": "default", "name": HOSTILE}, "message": HOSTILE}
     lines = [
-        SECTION | {"title": HOSTILE},
+        SECTION | {"title": HOSTILE, "failure": HOSTILE},
         change("create", HOSTILE, 1, data={"key": HOSTILE}, **texts),
         change("create", "event", 2, resource="events", kind="Event", object=event),
-        request("patch", HOSTILE, 500, message=HOSTILE, warnings=[HOSTILE], **texts),
+        request("patch", HOSTILE, 500, message=HOSTILE, warnings=[HOSTILE], attempted=[{"path": HOSTILE}], **texts),
+        wait(HOSTILE, 5, message=HOSTILE),
+        log((102, HOSTILE), name=HOSTILE),
         END,
     ]
 
     def check(selector: str) -> None:
         expect(page.locator(selector).first).to_contain_text(ESCAPED)
-        assert (page.locator("body").text_content() + page.title()).replace("·", "").isascii()
+        assert re.sub("[·…]", "", page.locator("body").text_content() + page.title()).isascii()
         assert "\x1b" not in page.locator("body").text_content()
         assert page.locator("#injected").count() == 0
 
     with viewer_process(write_trace(tmp_path / "trace", lines)) as viewer:
         page.goto(viewer.link)
         check(".fact")
-        page.get_by_role("link", name="Show in the timeline").click()
-        check(".remark")
-        page.locator(".timeline a").click()
+        check(".failure")
+        page.get_by_role("link", name="Show in the timeline").first.click()
+        check(".timeline .remark")
+        check(".timeline pre")
         check(".panel article")
         page.get_by_role("tab", name="Events").click()
         check(".panel article")
@@ -132,7 +200,8 @@ def test_long_lists_have_pages(page, tmp_path) -> None:
         ]
     with viewer_process(write_trace(tmp_path / "trace", [*lines, request("get", "last", 404), END])) as viewer:
         page.goto(viewer.link)
-        page.get_by_role("link", name="History of ConfigMap default/a").click()
+        page.get_by_role("tab", name="Objects").click()
+        page.get_by_role("link", name="ConfigMap default/a").click()
         expect(page.locator(".diff").first).to_contain_text("key: v1000")
         expect(page.locator(".diff")).to_have_count(10)
         page.get_by_role("button", name="Last").click()

@@ -1,4 +1,4 @@
-"""``crdkit ui TRACE``: its errors, and who can read the trace."""
+"""``crdkit ui TRACE``: the section that it opens, its errors, and who can read the trace."""
 
 import subprocess
 import sys
@@ -8,10 +8,10 @@ import pytest
 
 from crdkit.apiserver.observability.trace_format import HEADER
 from scripts.support.waiting import TIMEOUT
-from tests.support.console.traces import END, SECTION, request, write_trace
+from tests.support.console.traces import END, SECTION, request, wait, write_trace
 from tests.support.console.ui_process import bearer, viewer_process
 
-PARTS = [f"/console/trace/{part}" for part in ("summary", "timeline", "objects", "object", "changes")]
+PARTS = [f"/console/trace/{part}" for part in ("summary", "timeline", "objects", "object", "writes")]
 
 
 @pytest.fixture(scope="module")
@@ -60,9 +60,30 @@ def test_page_has_a_strict_policy(viewer) -> None:
     assert viewer.http.get("/").headers["content-security-policy"].startswith("default-src 'none'; script-src 'self';")
 
 
-@pytest.mark.parametrize("query", ["section=1", "section=-1", "page=x", "page=²"])
+@pytest.mark.parametrize("query", ["section=1", "section=-1", "page=x", "page=²", "at=x"])
 def test_bad_query_is_rejected(viewer, session, query) -> None:
     assert viewer.http.get(f"/console/trace/timeline?{query}", headers=session).status_code == 400
+
+
+FAILED = SECTION | {"failed": True}
+OTHER = SECTION | {"title": "other"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("lines", "options", "initial"),
+    [
+        ([SECTION, wait("a", 9), FAILED, FAILED], [], 1),
+        ([SECTION, SECTION, wait("a", 9), SECTION, wait("a", 5)], [], 1),
+        ([FAILED, FAILED, SECTION, OTHER], ["--test", "test"], 1),
+        ([FAILED, OTHER, OTHER], ["--test", "other"], 2),
+    ],
+    ids=["first failure", "longest wait", "last failure of a test", "test that passed"],
+)
+def test_initial_section(tmp_path, lines, options, initial) -> None:
+    with viewer_process(write_trace(tmp_path / "trace", lines), *options) as viewer:
+        session = bearer(viewer.http.post("/console/session", headers=bearer(viewer.code)).json()["id"])
+        assert viewer.http.get("/console/session", headers=session).json()["initial"] == initial
 
 
 def run_ui(directory, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -93,10 +114,18 @@ def test_unusable_file_gets_one_line(tmp_path, content, message) -> None:
     [
         ("crd.yaml", "a trace cannot be opened together with other paths"),
         ("--simulate", "--simulate does not apply to a trace"),
+        ("--test=absent", "trace has no test with the title absent"),
     ],
 )
-def test_trace_excludes_other_inputs(tmp_path, other, message) -> None:
+def test_wrong_argument_for_a_trace_is_an_error(tmp_path, other, message) -> None:
     write_trace(tmp_path / "trace", [SECTION, END])
     result = run_ui(tmp_path, other, "trace")
     assert result.returncode == 2
     assert message in result.stderr
+
+
+@pytest.mark.slow
+def test_title_needs_a_trace(tmp_path) -> None:
+    result = run_ui(tmp_path, "--test", "test")
+    assert result.returncode == 2
+    assert "--test applies only to a trace" in result.stderr

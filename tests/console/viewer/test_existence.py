@@ -4,10 +4,11 @@ import pytest
 
 from crdkit.console.viewer import existence
 from crdkit.console.viewer.objects import ObjectIndex
+from crdkit.testing.traces.index import Index
 from tests.support.console.traces import END, SECTION, change, parse_section, request
 
 ALICE = "kubectl (alice)"
-UNCHANGED = "Nobody created, changed or deleted it in this section."
+UNCHANGED = "Nobody has created, changed or deleted it since the trace began."
 UNKNOWN = "No response shows whether it existed."
 TERMINATING = {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["a.test/b"]}
 
@@ -15,7 +16,7 @@ TERMINATING = {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["a.te
 def describe(*lines: dict) -> list[str]:
     section = parse_section(lines)
     obj = ObjectIndex(section).by_id["configmaps/default/a"]
-    return [existence.state_of(obj), *(statement.text for statement in existence.statements(obj, section))]
+    return [existence.state_of(obj), *(statement.text for statement in existence.statements(obj, Index(section)))]
 
 
 CASES = {
@@ -49,6 +50,22 @@ CASES = {
             "It still existed at the end.",
         ],
     ),
+    "unchanged": (
+        [change("", "a", 0, type="object")],
+        ["Exists", UNCHANGED, "It still existed at the end."],
+    ),
+    "stored by another server": (
+        [request("create", "a", 201, manager="")],
+        ["Unknown", UNKNOWN, "This section has no change of it, but an extension API server stores this resource."],
+    ),
+    "after a reset": (
+        [{"type": "note", "category": "reset"}, request("get", "a", 404)],
+        [
+            "Not found",
+            f"It did not exist when {ALICE} asked for it.",
+            "Nobody has created, changed or deleted it since the server was reset.",
+        ],
+    ),
     "only read": (
         [request("get", "a")],
         ["Exists", f"It existed when {ALICE} sent a request to get it.", UNCHANGED],
@@ -77,6 +94,10 @@ def test_incomplete_section_does_not_rule_out_a_creation() -> None:
     lookup = request("get", "a", 404)
     assert "lacks 5 old entries, which may include one" in describe(SECTION | {"omitted": 5}, lookup, END)[-1]
     assert "lacks the last moments" in describe(SECTION, lookup)[-1]
+
+
+def test_object_that_no_line_names_may_have_existed_earlier() -> None:
+    assert existence.unnamed(Index(parse_section([SECTION, END]))) == f"{UNCHANGED} It may have existed before."
 
 
 def test_many_creations_are_counted() -> None:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from crdkit.apiserver.observability.trace_format import HEADER
 from crdkit.testing.traces import reading
+from crdkit.testing.traces.index import WRITE_VERBS
 from tests.support.console.ui_process import DEMO
 from tests.support.pytest_process import run_pytest
 
@@ -44,6 +45,8 @@ def request(verb: str, name: str, code: int = 200, **fields) -> dict:
     """Return the line of a request for a ConfigMap."""
     reason = {404: "NotFound", 409: "AlreadyExists"}.get(code, "")
     line = {"type": "request", "client": "kubectl", "verb": verb, "name": name, "code": code, "reason": reason}
+    if verb in WRITE_VERBS:
+        line["manager"] = "kubectl"
     return line | {"notFound": code == 404 and verb != "create"} | _CONFIG_MAP | fields
 
 
@@ -57,3 +60,15 @@ def change(
         metadata = {"name": name, "namespace": "default", **(metadata or {})}
         line["object"] = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data or {}}
     return line | _CONFIG_MAP | fields
+
+
+def wait(name: str, seconds: float, **fields) -> dict:
+    """Return the line of a wait for a ConfigMap that has timed out."""
+    line = {"type": "wait", "kind": "ConfigMap", "resource": "configmaps", "namespace": "default", "name": name}
+    return line | {"message": "for it to exist", "seconds": seconds, "timedOut": True, "time": 101 + seconds} | fields
+
+
+def log(*entries: tuple[float, str], **fields) -> dict:
+    """Return the line of a log with some times and lines."""
+    times, lines = zip(*entries, strict=True)
+    return {"type": "log", "name": "operator", "times": times, "lines": lines} | fields

@@ -96,9 +96,9 @@ def ui_process(*arguments: str | Path, browser_command: str = "") -> Iterator[Ui
 
 
 @contextmanager
-def viewer_process(trace: Path) -> Iterator[ConsoleProcess]:
+def viewer_process(trace: Path, *options: str) -> Iterator[ConsoleProcess]:
     """Run ``crdkit ui`` on a trace."""
-    with _running([trace], "") as started:
+    with _running([trace, *options], "") as started:
         viewer = ConsoleProcess(*started)
         with viewer.http:
             yield viewer

@@ -21,13 +21,13 @@ from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options
 from crdkit.console.run import Console
 from crdkit.console.sessions import CODE_LIFETIME_SECONDS
-from crdkit.console.viewer.viewer import Viewer
+from crdkit.console.viewer.viewer import Viewer, most_relevant, section_of_test
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.options.declarations import EntryPoint, Options
 from crdkit.system import SYSTEM
 from crdkit.testing.traces import reading as traces
 
-_TRACE_PARAMETERS: Final = ("paths", "ui_port", "no_browser")
+_TRACE_PARAMETERS: Final = ("paths", "test", "ui_port", "no_browser")
 
 
 @click.command(
@@ -37,6 +37,9 @@ _TRACE_PARAMETERS: Final = ("paths", "ui_port", "no_browser")
     ),
 )
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
+@click.option(
+    "--test", metavar="TITLE", help="Open a trace on the test with this title, which is its node ID in pytest."
+)
 @options.declared("ui_port")
 @click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
 @server_options(EntryPoint.UI, data_dir=TEMPORARY_DATA_DIR)
@@ -45,6 +48,7 @@ _TRACE_PARAMETERS: Final = ("paths", "ui_port", "no_browser")
 def ui(
     *,
     paths: tuple[str, ...],
+    test: str | None,
     reading: ReadOptions,
     ui_port: int | None,
     no_browser: bool,
@@ -61,8 +65,10 @@ def ui(
     """
     if any(map(_is_meant_as_trace, paths)):
         _check_trace_usage(paths)
-        _show_trace(Path(paths[0]), ui_port, no_browser=no_browser)
+        _show_trace(Path(paths[0]), test, ui_port, no_browser=no_browser)
         return
+    if test is not None:
+        raise click.UsageError("--test applies only to a trace, and no PATH is one")
     found = _read(paths, reading) if paths else None
     console = serving.create_console(ui_port, found)
     if found:
@@ -97,9 +103,13 @@ def _check_trace_usage(paths: tuple[str, ...]) -> None:
             raise click.UsageError(f"{parameter.opts[0]} does not apply to a trace")
 
 
-def _show_trace(path: Path, ui_port: int | None, *, no_browser: bool) -> None:
+def _show_trace(path: Path, test: str | None, ui_port: int | None, *, no_browser: bool) -> None:
     console = serving.create_console(ui_port)
-    viewer = Viewer(path.name, _read_trace(path))
+    sections = _read_trace(path)
+    initial = most_relevant(sections) if test is None else section_of_test(sections, test)
+    if initial is None:
+        reporting.fail(f"{path} has no test with the title {test}; without --test, the page lists all titles")
+    viewer = Viewer(path.name, sections, initial)
 
     def on_ready() -> None:
         click.echo(f"""Console: {console.sign_in_url()}

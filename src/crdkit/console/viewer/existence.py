@@ -1,4 +1,4 @@
-"""Says who created or deleted an object, and whether it ever existed. It claims only what a section shows."""
+"""Says who created or deleted an object, and whether it existed. It claims only what a section shows."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.console.changes import client_of
 from crdkit.console.viewer.objects import TracedObject
+from crdkit.testing.traces.index import Index
 from crdkit.testing.traces.reading import Change, Request, Section
 
 _KEPT_MILESTONES: Final = 3
@@ -23,37 +24,41 @@ class Statement(NamedTuple):
 
 def state_of(obj: TracedObject) -> str:
     """Return in a word or two what has become of an object."""
-    if not obj.changes:
+    last = obj.last_state
+    if last is None:
         if _first_sighting(obj):
             return "Exists"
         return "Not found" if _failed_lookups(obj) else "Unknown"
-    last = obj.changes[-1]
     if last.operation == "delete":
         return "Deleted"
     return "Terminating" if string_at(last.object, "metadata", "deletionTimestamp") else "Exists"
 
 
-def statements(obj: TracedObject, section: Section) -> list[Statement]:
+def statements(obj: TracedObject, index: Index) -> list[Statement]:
     """Return what a section shows about the creation, the deletion and the existence of an object."""
     if obj.changes:
-        return list(_from_changes(obj.changes, section))
-    return [*_from_requests(obj), Statement(unchanged(section))]
+        return list(_from_changes(obj.changes, index.section))
+    absence = Statement(_without_changes(index, obj.requests))
+    if obj.unchanged:
+        return [absence, _at_end(obj.unchanged, index.section)]
+    return [*_from_requests(obj), absence]
 
 
-def unchanged(section: Section) -> str:
-    """Return what follows for an object from the absence of its changes in a section."""
+def unnamed(index: Index) -> str:
+    """Return what follows for an object that no line of a section names."""
+    return f"{_without_changes(index, ())} It may have existed before."
+
+
+def _without_changes(index: Index, requests: Sequence[Request]) -> str:
+    """Return what follows for the object of some requests from the absence of its changes in a section."""
+    section = index.section
     if section.omitted:
         return f"This section has no change of it, but lacks {section.omitted:,} old entries, which may include one."
     if not section.is_complete:
-        return "Nobody created, changed or deleted it in this section, which lacks the last moments of the server."
-    return "Nobody created, changed or deleted it in this section."
-
-
-def unnamed(section: Section) -> str:
-    """Return what follows for an object that no line of a section names."""
-    if section.omitted or not section.is_complete:
-        return unchanged(section)
-    return "It never existed, unless it was there before this test or server began, as the namespace default is."
+        return "This section has no change of it, but lacks the last moments of the server."
+    if requests and not index.has_all_changes(requests[0].object_id):
+        return "This section has no change of it, but an extension API server stores this resource."
+    return f"Nobody has created, changed or deleted it {index.beginning}."
 
 
 def _from_requests(obj: TracedObject) -> Iterator[Statement]:
@@ -100,10 +105,14 @@ def _from_changes(changes: Sequence[Change], section: Section) -> Iterator[State
     yield from milestones
     if repeats := sum(change.repeats for change in changes):
         yield Statement(f"The trace has only counted {repeats:,} of its changes, which may have deleted or created it.")
-    if finalizers := _awaited_finalizers(changes[-1]):
-        yield Statement(f"It still waited for these finalizers at the end: {', '.join(finalizers)}.", section.end)
-    elif changes[-1].operation != "delete":
-        yield Statement("It still existed at the end.", section.end)
+    if changes[-1].operation != "delete":
+        yield _at_end(changes[-1], section)
+
+
+def _at_end(state: Change, section: Section) -> Statement:
+    if finalizers := _awaited_finalizers(state):
+        return Statement(f"It still waited for these finalizers at the end: {', '.join(finalizers)}.", section.end)
+    return Statement("It still existed at the end.", section.end)
 
 
 def _milestone(change: Change) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import field
 
 from crdkit.apimachinery.meta.records import record
@@ -22,8 +23,17 @@ class TracedObject:
     """The kind, or else the resource, and the name, such as ``Deployment default/web``."""
     changes: list[Change] = field(default_factory=list)
     requests: list[Request] = field(default_factory=list)
+    other_lines: list[Line] = field(default_factory=list)
+    """The notes about the object, and the waits for it."""
+    unchanged: Change | None = None
+    """The state of the object at the end, if the section has that and no change."""
     events: dict[str, Change] = field(default_factory=dict)
     """The last write of each Event about the object, by its key in storage."""
+
+    @property
+    def last_state(self) -> Change | None:
+        """The line with the last known state of the object, which may be its deletion."""
+        return self.changes[-1] if self.changes else self.unchanged
 
 
 def resource_of(line: Line) -> str:
@@ -39,15 +49,19 @@ class ObjectIndex:
     """
 
     def __init__(self, section: Section) -> None:
-        changes = [change for change in section.of_type(Change) if change.resource]
+        changes = [change for change in (*section.of_type(Change), *section.unchanged) if change.resource]
         builtin = [Line(kind=kind.kind, group=kind.group, resource=kind.plural) for kind in all_kinds(DEFAULT)]
-        self._kinds = {resource_of(line): line.kind for line in (*builtin, *changes)}
+        typed = (*builtin, *section.deliveries, *section.waits, *changes)
+        self._kinds = {resource_of(line): line.kind for line in typed if line.kind and line.resource}
         self._resources = {kind: resource for resource, kind in self._kinds.items()}
         # Several groups can have a kind of the same name.
         self._changed = {(change.kind, object_name(change)): resource_of(change) for change in changes}
         self.by_id: dict[str, TracedObject] = {}
-        for line in section.lines:
+        for line in (*section.lines, *section.waits):
             self._add(line)
+        for state in section.unchanged:
+            if obj := self.object_of(state):
+                obj.unchanged = state
 
     def object_of(self, line: Line) -> TracedObject | None:
         """Return the object that a line is about, or None if it names none."""
@@ -61,6 +75,10 @@ class ObjectIndex:
             self.by_id[object_id] = TracedObject(object_id, f"{kind} {name}")
         return self.by_id[object_id]
 
+    def objects_of(self, lines: Iterable[Line]) -> list[TracedObject]:
+        """Return the distinct objects that some lines are about."""
+        return list(dict.fromkeys(filter(None, map(self.object_of, lines))))
+
     def _add(self, line: Line) -> None:
         if (obj := self.object_of(line)) is None:
             return
@@ -70,6 +88,8 @@ class ObjectIndex:
             obj.changes.append(line)
             if resource_of(line) == "events":
                 self._add_event(line)
+        else:
+            obj.other_lines.append(line)
 
     def _add_event(self, change: Change) -> None:
         reference = mapping_at(change.object, "involvedObject")

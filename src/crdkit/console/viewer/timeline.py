@@ -1,126 +1,110 @@
-"""Lists the requests of a section, its notes, and its changes that have no request."""
+"""Lists and filters the requests of a section, its notes, waits and log lines, and its changes that have no request."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
-from itertools import groupby
+from functools import cached_property
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.trace.entries import Category
-from crdkit.console.changes import action_of, client_of
+from crdkit.console.changes import client_of
 from crdkit.console.viewer.objects import ObjectIndex, resource_of
-from crdkit.testing.traces.reading import Change, Line, Note, Request, Section
+from crdkit.console.viewer.rows import LogEntry, Row, RowFormatter, is_rejected, log_entries, start_of
+from crdkit.testing.traces.reading import Change, Line, Note, Request, Section, Wait
 
 _REMARKS: Final = "Warnings or ignored parts"
 _NOTES: Final = "Notes"
 _OUTSIDE: Final = "All but the server itself"
+_INTERVALS: Final = 100
+"""The number of bars on the time axis."""
 
 
-class Row(NamedTuple):
-    """A line with the changes that it stands for, and the values by which it can be filtered."""
+class Filters(NamedTuple):
+    """What selects the rows of a timeline. ``about`` is an object's ID, or some words. An empty string selects all."""
 
-    line: Line
-    changes: Sequence[Change]
-    object_ids: Sequence[str]
-    search_text: str
-    clients: Sequence[str]
-    statuses: Sequence[str]
-    repeats: int = 0
-    """The number of equal requests right after this one."""
-
-
-def has_words(text: str, query: str) -> bool:
-    """Return whether a text contains every word of a query, ignoring case."""
-    return all(word in text.lower() for word in query.lower().split())
+    about: str = ""
+    client: str = ""
+    status: str = ""
+    shows_discovery: bool = False
+    shows_logs: bool = True
 
 
 class Timeline:
     """The rows of a section, oldest first."""
 
-    def __init__(self, section: Section, objects: ObjectIndex) -> None:
+    def __init__(self, section: Section, objects: ObjectIndex, formatter: RowFormatter) -> None:
         self._objects = objects
-        changes = {change.revision: change for change in section.of_type(Change)}
+        self._formatter = formatter
         requested = {revision for request in section.of_type(Request) for revision in request.revisions}
-        self._rows = []
+        self._rows = [Row(wait) for wait in section.waits]
         for line in section.lines:
             if isinstance(line, Request):
-                self._rows.append(self._row(line, [changes[number] for number in line.revisions if number in changes]))
+                self._rows.append(formatter.request_row(line))
             elif isinstance(line, Note):
-                self._rows.append(self._row(line, []))
+                self._rows.append(Row(line))
             elif line.revision not in requested:
-                self._rows.append(self._row(line, [line]))
-        self._rows.sort(key=lambda row: _start_of(row.line))
-        outside = {client for row in self._rows if not row.line.is_by_server for client in row.clients}
-        clients = {client for row in self._rows for client in row.clients}
+                self._rows.append(Row(line, [line]))
+        self._rows += [Row(entry) for log in section.logs for entry in log_entries(log)]
+        self._rows.sort(key=lambda row: start_of(row.line))
+        outside = {client for line in section.lines if not line.is_by_server for client in _clients(line)}
+        clients = {client for row in self._rows for client in _clients(row.line)}
         self.clients = sorted(clients, key=lambda client: (client != _OUTSIDE, client not in outside, client))
-        statuses = {status for row in self._rows for status in row.statuses}
+        statuses = {status for row in self._rows for status in _statuses(row)}
         self.statuses = sorted(statuses, key=lambda status: (status.isdecimal(), status))
 
-    def _row(self, line: Line, changes: Sequence[Change]) -> Row:
-        # A request can change objects that it does not name, as a deletecollection does.
-        objects = dict.fromkeys(filter(None, map(self._objects.object_of, (line, *changes))))
-        search_text = " ".join([self._target(line), *(f"{obj.id} {obj.title}" for obj in objects)])
-        statuses = [*_statuses(line), *(["Changed an object"] if changes else [])]
-        # One operator often has several names, such as a field manager and a User-Agent, but only one user.
-        clients = [client_of(line)]
-        if line.user:
-            clients.append(f"Any program of {line.user}")
-        if not line.is_by_server:
-            clients.append(_OUTSIDE)
-        return Row(line, changes, [obj.id for obj in objects], search_text, clients, statuses)
+    @cached_property
+    def _search_texts(self) -> dict[Line, str]:
+        return {row.line: self._formatter.search_text(row) for row in self._rows}
 
-    def _target(self, line: Line) -> str:
-        if obj := self._objects.object_of(line):
-            return obj.title
-        if isinstance(line, Request) and not line.resource:
-            return line.path
-        return f"{resource_of(line)} in {line.namespace}" if line.namespace else resource_of(line)
+    def search_words(self, filters: Filters) -> list[str]:
+        """Return the words that some filters search for, in lower case. An object's ID is not searched for."""
+        return [] if filters.about in self._objects.by_id else filters.about.lower().split()
 
-    def select(self, about: str, client: str, status: str) -> list[Row]:
-        """Return the rows that pass the filters that are not empty. ``about`` is an object's ID, or some words."""
-        rows = [row for row in self._rows if client in ("", *row.clients) and status in ("", *row.statuses)]
-        if about in self._objects.by_id:
-            rows = [row for row in rows if about in row.object_ids]
-        elif about:
-            rows = [row for row in rows if has_words(row.search_text, about)]
-        return list(_collapsed(rows))
+    def select(self, filters: Filters) -> list[Row]:
+        """Return the rows that pass some filters. A log line names no object, so it is shown with each."""
+        rows = self._rows
+        if not filters.shows_discovery:
+            rows = [row for row in rows if not _is_discovery(row.line)]
+        if not filters.shows_logs:
+            rows = [row for row in rows if not isinstance(row.line, LogEntry)]
+        if filters.client:
+            rows = [row for row in rows if filters.client in _clients(row.line)]
+        if filters.status:
+            rows = [row for row in rows if filters.status in _statuses(row)]
+        if obj := self._objects.by_id.get(filters.about):
+            related = {*obj.requests, *obj.changes, *obj.other_lines}
+            # A request can change objects that it does not name, as a deletecollection does.
+            rows = [
+                row
+                for row in rows
+                if isinstance(row.line, LogEntry) or row.line in related or not related.isdisjoint(row.changes)
+            ]
+        for word in self.search_words(filters):
+            rows = self._with_word(rows, word)
+        return rows
 
-    def describe(self, row: Row) -> JsonObject:
-        """Return a row as the browser shows it."""
-        line = row.line
-        obj = self._objects.object_of(line)
-        return {
-            "time": _start_of(line),
-            "repeats": line.repeats + row.repeats,
-            "type": type(line).__name__.lower(),
-            "code": line.code if isinstance(line, Request) else None,
-            "action": line.operation if isinstance(line, Change) else action_of(line),
-            "target": self._target(line),
-            "object": obj.id if obj else None,
-            "client": client_of(line),
-            "remarks": [{"label": label, "text": text, "tone": tone} for label, text, tone in _remarks(row) if text],
-        }
+    def _with_word(self, rows: Sequence[Row], word: str) -> list[Row]:
+        # Decoding all objects would take too long, so the word is encoded as they are.
+        encoded = json.encode(word).decode()[1:-1]
+
+        def has_word(change: Change) -> bool:
+            return encoded in (change.object_json or change.previous_json).decode().lower()
+
+        return [row for row in rows if word in self._search_texts[row.line] or any(map(has_word, row.changes))]
 
 
-def _start_of(line: Line) -> float:
-    """Return when a line began. A watcher can react to a write before the writer has got its response."""
-    return line.time - line.seconds if isinstance(line, Request) else line.time
-
-
-def _collapsed(rows: Sequence[Row]) -> Iterator[Row]:
-    """Yield one row for each run of equal reads, as a test that waits sends them."""
-
-    def identity(row: Row) -> object:
-        line = row.line
-        if not isinstance(line, Request) or line.verb not in ("get", "list"):
-            return line
-        return row.search_text, row.clients, action_of(line), line.code, list(_remarks(row))
-
-    for _, run in groupby(rows, identity):
-        first, *others = run
-        yield first._replace(repeats=sum(row.line.count for row in others))
+def activity(rows: Sequence[Row], section: Section) -> list[JsonObject]:
+    """Divide the duration of a section into equal intervals, and count the rows and the rejections in each."""
+    intervals = [{"rows": 0, "rejected": 0} for _ in range(_INTERVALS)]
+    duration = section.end - section.time
+    for row in rows:
+        fraction = (start_of(row.line) - section.time) / duration if duration else 0
+        interval = intervals[int(min(max(fraction * _INTERVALS, 0), _INTERVALS - 1))]
+        interval["rows"] += 1
+        if is_rejected(row.line):
+            interval["rejected"] += 1
+    return intervals
 
 
 def filters_for(line: Line) -> JsonObject | None:
@@ -133,36 +117,39 @@ def filters_for(line: Line) -> JsonObject | None:
     return {"about": resource_of(line) or line.path, "client": client_of(line), "status": status}
 
 
+def _is_discovery(line: Line) -> bool:
+    return isinstance(line, Request) and line.verb == "get" and not line.resource and line.code < 400
+
+
 def _has_remarks(request: Request) -> bool:
     return any(
         (request.warnings, request.dropped, request.dropped_in_storage, request.ignored, request.ignored_webhooks)
     )
 
 
-def _statuses(line: Line) -> Iterator[str]:
-    if isinstance(line, Note):
-        yield _NOTES
-    elif isinstance(line, Request):
-        yield from (str(line.code), "Rejected" if line.code >= 400 else "Succeeded")
-        if _has_remarks(line):
-            yield _REMARKS
+def _clients(line: Line) -> Iterator[str]:
+    if isinstance(line, LogEntry | Wait):
+        yield _OUTSIDE
+        return
+    yield client_of(line)
+    # One operator often has several names, such as a field manager and a User-Agent, but only one user.
+    if line.user:
+        yield f"Any program of {line.user}"
+    if not line.is_by_server:
+        yield _OUTSIDE
 
 
-def _remarks(row: Row) -> Iterator[tuple[str, str, str]]:
-    """Yield the label, the text and the tone of each thing that may be worth saying about a row."""
+def _statuses(row: Row) -> Iterator[str]:
     line = row.line
     if isinstance(line, Note):
-        yield re.sub("(?=[A-Z])", " ", line.category).capitalize(), line.message, "note"
-        yield "Owner UIDs" if line.category == Category.NO_OWNER else "Details", "\n".join(line.details), "neutral"
+        yield _NOTES
+    elif isinstance(line, Wait):
+        yield "Waits"
+    elif isinstance(line, LogEntry):
+        yield "Log lines"
     elif isinstance(line, Request):
-        yield line.reason or "Error", line.message, "error"
-        yield "Injected fault", line.fault, "note"
-        yield "Impersonated by", line.impersonator, "neutral"
-        yield "Dropped", ", ".join(line.dropped), "warning"
-        yield "Dropped in storage", ", ".join(line.dropped_in_storage), "warning"
-        yield "Ignored", ", ".join(line.ignored), "warning"
-        yield from (("Warning", text, "warning") for text in line.warnings)
-        yield from (("Webhook failed", text, "error") for text in line.failed_webhooks)
-        yield from (("Webhook failed, ignored", text, "warning") for text in line.ignored_webhooks)
-    for reason in dict.fromkeys(change.reason for change in row.changes):
-        yield "Because", reason, "neutral"
+        yield from (str(line.code), "Rejected" if is_rejected(line) else "Succeeded")
+        if _has_remarks(line):
+            yield _REMARKS
+    if row.changes:
+        yield "Changed an object"

@@ -1,0 +1,216 @@
+"""Describes a line of a trace as a row of the timeline or of an object's history."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.paths import format_path
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.observability.trace_format import shortened
+from crdkit.apiserver.trace.differences import differences
+from crdkit.apiserver.trace.entries import Category
+from crdkit.console.changes import action_of, client_of
+from crdkit.console.viewer.objects import ObjectIndex, resource_of
+from crdkit.testing.traces.fields import Field, attempted_fields, changed_fields, describe_fields
+from crdkit.testing.traces.index import changes_nothing
+from crdkit.testing.traces.reading import Change, Line, Log, Note, Request, Section, Wait
+
+MAX_TEXT_LENGTH: Final = 10_000
+_FIELDS_LENGTH: Final = 300
+_MAX_LOG_LINES: Final = 50
+_MAX_REMARKS: Final = 50
+
+
+@record(frozen=False, eq=False, kw_only=True)
+class LogEntry(Line):
+    """Lines that a program or a logger has written at the same time, such as a message and its traceback."""
+
+    source: str = ""
+    message: str = ""
+    omitted: int = 0
+    """The number of lines before these that the trace lacks."""
+
+
+class Row(NamedTuple):
+    """A line with the changes that it stands for."""
+
+    line: Line
+    changes: Sequence[Change] = ()
+    repeats: int = 0
+    """The number of equal requests right after this one."""
+    until: float | None = None
+    """When the last of those ended."""
+
+
+class Remark(NamedTuple):
+    """A detail of a row. ``tone`` selects its color."""
+
+    label: str
+    text: str
+    tone: str = "neutral"
+
+
+def log_entries(log: Log) -> Iterator[LogEntry]:
+    """Yield the lines of a log in groups that have the same time."""
+    omitted = log.omitted
+    for time, pairs in groupby(zip(log.times, log.lines, strict=True), lambda pair: pair[0]):
+        lines = [line for _, line in pairs]
+        for start in range(0, len(lines), _MAX_LOG_LINES):
+            message = "\n".join(lines[start : start + _MAX_LOG_LINES])
+            yield LogEntry(time=time, source=log.name, message=message, omitted=omitted)
+            omitted = 0
+
+
+def start_of(line: Line) -> float:
+    """Return when a line began. A watcher can react to a write before the writer has got its response."""
+    return line.time - line.seconds if isinstance(line, Request | Wait) else line.time
+
+
+def is_rejected(line: Line) -> bool:
+    """Return whether a line is a request that got an error."""
+    return isinstance(line, Request) and line.code >= 400
+
+
+class RowFormatter:
+    """Puts the rows of one section into words."""
+
+    def __init__(self, section: Section, objects: ObjectIndex) -> None:
+        self._objects = objects
+        self._changes = {change.revision: change for change in section.of_type(Change)}
+
+    def request_row(self, request: Request) -> Row:
+        """Return the row of a request, with those of its changes that the section has."""
+        return Row(request, [self._changes[number] for number in request.revisions if number in self._changes])
+
+    def describe(self, row: Row, words: Sequence[str] = ()) -> JsonObject:
+        """Return a row as the browser shows it, with the fields of its objects that have one of some search words."""
+        line = row.line
+        obj = self._objects.object_of(line)
+        text = self.search_text(row)
+        hidden_words = [word for word in words if word not in text]
+        remarks = [*_remarks(row), *self._conflict(line), *_fields(row.changes, hidden_words)]
+        return {
+            "time": start_of(line),
+            "repeats": line.repeats + row.repeats,
+            "until": row.until,
+            "type": "log" if isinstance(line, LogEntry) else type(line).__name__.lower(),
+            "code": line.code if isinstance(line, Request) else None,
+            "action": line.operation if isinstance(line, Change) else action_of(line),
+            "target": shortened(self._target(line), MAX_TEXT_LENGTH),
+            "object": obj.id if obj else None,
+            "client": client_of(line) if isinstance(line, Request | Change) else "",
+            "output": shortened(line.message, MAX_TEXT_LENGTH) if isinstance(line, LogEntry) else "",
+            "remarks": [
+                remark._asdict() | {"text": shortened(remark.text, MAX_TEXT_LENGTH)}
+                for remark in remarks[:_MAX_REMARKS]
+            ],
+        }
+
+    def search_text(self, row: Row) -> str:
+        """Return the names and the messages of a row in lower case."""
+        texts = [self._target(row.line)]
+        texts += [f"{obj.id} {obj.title}" for obj in self._objects.objects_of([row.line, *row.changes])]
+        texts += [f"{remark.label} {remark.text}" for remark in _remarks(row)]
+        if isinstance(row.line, LogEntry):
+            texts.append(row.line.message)
+        return " ".join(texts).lower()
+
+    def _target(self, line: Line) -> str:
+        if obj := self._objects.object_of(line):
+            return obj.title
+        if isinstance(line, LogEntry):
+            return line.source
+        if isinstance(line, Request) and not line.resource:
+            return line.path
+        return f"{resource_of(line)} in {line.namespace}" if line.namespace else resource_of(line)
+
+    def _conflict(self, line: Line) -> Iterator[Remark]:
+        if isinstance(line, Request) and (winner := self._changes.get(line.lost_against)):
+            writer = f"{action_of(winner)} by {client_of(winner)}, {line.time - winner.time:.3f} s earlier"
+            yield Remark("Lost against", f"{writer}\n{_updated_fields(winner)}".rstrip(), "warning")
+
+
+def collapsed(rows: Iterable[Row]) -> list[Row]:
+    """Return one row for each run of equal requests without changes, as a client that polls or retries sends them."""
+    result = []
+    for _, run in groupby(rows, _identity):
+        first, *others = run
+        if others:
+            first = first._replace(repeats=sum(row.line.count for row in others), until=others[-1].line.time)
+        result.append(first)
+    return result
+
+
+def _identity(row: Row) -> object:
+    line = row.line
+    if not isinstance(line, Request) or line.revisions:
+        return line
+    target = (line.object_id, line.path, action_of(line))
+    return target, client_of(line), line.origin, line.code, line.lost_against, _remarks(row)
+
+
+def _remarks(row: Row) -> list[Remark]:
+    line = row.line
+    remarks: list[Remark] = []
+    if isinstance(line, Request):
+        remarks += _request_remarks(line)
+    elif isinstance(line, Note):
+        remarks.append(Remark(re.sub("(?=[A-Z])", " ", line.category).capitalize(), line.message, "note"))
+        label = "Owner UIDs" if line.category == Category.NO_OWNER else "Details"
+        remarks.append(Remark(label, "\n".join(line.details)))
+    elif isinstance(line, Wait):
+        outcome, tone = ("Timed out after", "error") if line.timed_out else ("Ended after", "neutral")
+        remarks += [Remark("Waited", line.message), Remark(outcome, f"{line.seconds:.1f} s", tone)]
+    elif isinstance(line, LogEntry) and line.omitted:
+        remarks.append(Remark("Earlier lines that the trace lacks", f"{line.omitted:,}"))
+    remarks += [Remark("Because", reason) for reason in dict.fromkeys(change.reason for change in row.changes)]
+    return [remark for remark in remarks if remark.text]
+
+
+def _request_remarks(request: Request) -> Iterator[Remark]:
+    if request.label_selector:
+        yield Remark("Label selector", request.label_selector)
+    if request.field_selector:
+        yield Remark("Field selector", request.field_selector)
+    if request.message:
+        yield Remark(request.reason or "Error", request.message, "error")
+    if request.attempted:
+        yield Remark("Would have changed", describe_fields(attempted_fields(request), _FIELDS_LENGTH))
+    if request.dry_run:
+        yield Remark("Dry run", "nothing was stored")
+    if changes_nothing(request):
+        yield Remark("No change", "the patch was empty" if request.empty_patch else "the object stayed the same")
+    if request.fault:
+        yield Remark("Injected fault", request.fault, "note")
+    if request.impersonator:
+        yield Remark("Impersonated by", request.impersonator)
+    lost = {"Dropped": request.dropped, "Dropped in storage": request.dropped_in_storage, "Ignored": request.ignored}
+    yield from (Remark(label, ", ".join(paths), "warning") for label, paths in lost.items() if paths)
+    yield from (Remark("Warning", text, "warning") for text in request.warnings)
+    yield from (Remark("Webhook failed", text, "error") for text in request.failed_webhooks)
+    yield from (Remark("Webhook failed, ignored", text, "warning") for text in request.ignored_webhooks)
+
+
+def _fields(changes: Sequence[Change], words: Sequence[str]) -> Iterator[Remark]:
+    """Yield the fields that the first of some changes has updated, and those that have one of some words."""
+    if changes and (updated := _updated_fields(changes[0])):
+        yield Remark("Changed", updated)
+    if words and (found := describe_fields(_matching_fields(changes, words), _FIELDS_LENGTH)):
+        yield Remark("Found in the object", found, "note")
+
+
+def _updated_fields(change: Change) -> str:
+    return describe_fields(changed_fields(change), _FIELDS_LENGTH) if change.operation == "update" else ""
+
+
+def _matching_fields(changes: Sequence[Change], words: Sequence[str]) -> Iterator[Field]:
+    for change in changes:
+        for path, old, new in differences({}, change.object or change.previous):
+            field = Field(format_path(path), old, new)
+            text = f"{field.path} {new}".lower()
+            if any(word in text for word in words):
+                yield field
