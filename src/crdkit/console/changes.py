@@ -12,7 +12,7 @@ from crdkit.apiserver.registry.request import Query
 from crdkit.apiserver.trace import entries
 from crdkit.apiserver.trace.trace import Trace
 from crdkit.console.paging import page_of
-from crdkit.testing.traces.facts import writer_of
+from crdkit.testing.traces.facts import action_of, writer_of
 from crdkit.testing.traces.reading import Change, Line
 
 PAGE_SIZE: Final = 10
@@ -22,11 +22,6 @@ def client_of(line: Line) -> str:
     """Return who is behind a line of a trace, such as ``kubectl (alice)``."""
     is_unclaimed = isinstance(line, Change) and not line.resource
     return "an unknown writer" if is_unclaimed else writer_of(line)
-
-
-def action_of(line: Line) -> str:
-    """Return the verb of a request or a change, with its subresource, such as ``patch /status``."""
-    return f"{line.verb} /{line.subresource}" if line.subresource else line.verb
 
 
 def describe_change(change: Change) -> JsonObject:

@@ -13,8 +13,9 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.differences import differences
 from crdkit.apiserver.trace.entries import Category
-from crdkit.console.changes import action_of, client_of
+from crdkit.console.changes import client_of
 from crdkit.console.viewer.objects import ObjectIndex, resource_of
+from crdkit.testing.traces.facts import action_of
 from crdkit.testing.traces.fields import Field, attempted_fields, changed_fields, describe_fields
 from crdkit.testing.traces.index import changes_nothing
 from crdkit.testing.traces.reading import Change, Line, Log, Note, Request, Section, Wait
