@@ -9,7 +9,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from benchmarks import conversion, exploration, gateway, programs, releases, simulation, startup, tools
+from benchmarks import conversion, exploration, gateway, programs, releases, simulation, startup, summary, tools
 from benchmarks.results import Row, Skipped
 
 BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
@@ -21,6 +21,7 @@ BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "releases": releases.measure,
     "testing": tools.measure_test_server,
     "reset": tools.measure_reset,
+    "summary": summary.measure,
     "simulation": simulation.measure,
     "exec": programs.measure,
     "explore": exploration.measure,

@@ -45,7 +45,7 @@ def test_facts_lead_to_histories_and_requests(page, visit) -> None:
     expect(newest).to_contain_text("It is up")
 
     for fact, row in (
-        ("default:operator lacks", "cannot create resource"),
+        ("system:serviceaccount:default:operator lacked", "cannot create resource"),
         ("dropped status", "Dropped: status.endpointURL"),
     ):
         page.get_by_role("article").filter(has_text=fact).get_by_role("link", name="Show in the timeline").click()
@@ -140,7 +140,7 @@ def test_accessibility(page, visit, axe_source, theme, width) -> None:
     page.set_viewport_size({"width": width, "height": 900})
     page.add_init_script(axe_source)
     for tab, loaded in {
-        "summary": "default:operator lacks",
+        "summary": "system:serviceaccount:default:operator lacked",
         "timeline": "Forbidden:",
         "objects": "Last known state",
     }.items():

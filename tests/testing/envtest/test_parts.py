@@ -63,7 +63,7 @@ def private_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_failed_suite_gets_one_summary_and_one_trace(tmp_path: Path) -> None:
     title, _, rejection, omissions, location = run_suite(tmp_path, 3)
     assert title == "crdkit envtest: what the API server saw"
-    assert " 403 list Pod by python-httpx2, 2 times: ServiceAccount a/b lacked " in rejection
+    assert " 403 list Pod by python-httpx2, 2 times: system:serviceaccount:a:b lacked " in rejection
     assert omissions == "Left out: the last moments of a server that did not stop normally."
     path = Path(location.removeprefix("Trace: crdkit ui "))
     assert '"kind":"ConfigMap"' in path.read_text()

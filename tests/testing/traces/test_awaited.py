@@ -92,6 +92,15 @@ def test_watches_that_missed_the_last_change_are_described(trace: SectionBuilder
     assert details(trace)[-1].endswith("No watch received the last change; operator watched in other with app=db.")
 
 
+def test_change_between_two_watches(trace: SectionBuilder) -> None:
+    for time in (0, 3):
+        trace.request(time, "watch", client="operator", name="", namespace="")
+    trace.add("delivery", 0.2, user="admin", client="operator", name="", namespace="", ended=True, seconds=0.2)
+    trace.write(0.5, {})
+    trace.poll(1, 5)
+    assert details(trace)[-1].endswith("the last change; operator watched until T, operator watched from T.")
+
+
 def test_nothing_is_denied_if_the_trace_lacks_entries() -> None:
     trace = SectionBuilder(omitted=3)
     trace.write(0, {})

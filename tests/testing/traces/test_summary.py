@@ -334,7 +334,7 @@ def test_events_in_which_a_client_reports_a_problem(server: Server, http: httpx2
 def test_provoked_rejection_is_a_fact_too(server: Server) -> None:
     with pytest.raises(Rejected):
         server.apply(kite(lines="two"))
-    assert facts(server, REJECTED)[0].startswith("422 create Kite default/a by crdkit-testing")
+    assert facts(server, REJECTED)[0].startswith("422 create kites.example.com default/a by crdkit-testing")
 
 
 def test_short_names_are_not_removed_from_the_words_of_equal_facts(server: Server, http: httpx2.Client) -> None:
@@ -382,10 +382,10 @@ def test_forbidden_request_names_the_missing_rule_also_after_it_is_granted(serve
     assert facts(server) == [
         (
             "403 create ConfigMap in default by operator, 2 times (a later create was authorized): "
-            'ServiceAccount default/operator lacked {apiGroups: [""], resources: [configmaps], verbs: [create]}'
+            'default:operator lacked {apiGroups: [""], resources: [configmaps], verbs: [create]}'
         ),
         (
-            "403 list Deployment by operator: ServiceAccount default/operator lacked "
+            "403 list Deployment by operator: system:serviceaccount:default:operator lacked "
             "{apiGroups: [apps], resources: [deployments], verbs: [list]} in a ClusterRole"
         ),
     ]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 
 from crdkit.testing.traces import waits
@@ -64,11 +66,16 @@ def test_short_wait_that_sees_a_change_is_left_out(trace: SectionBuilder) -> Non
     assert found(trace) == []
 
 
-def test_wait_for_our_namespace_controller_is_left_out(trace: SectionBuilder) -> None:
-    trace.write(0, {"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}})
-    trace.poll(0.5, 5.5)
-    trace.write(5.4, None, origin="server")
-    assert found(trace) == []
+@pytest.mark.parametrize(("end", "deletion", "count"), [(5, None, 0), (36, 35.2, 0), (30, None, 1)])
+def test_wait_for_a_deleted_namespace_counts_only_if_that_stays(
+    trace: SectionBuilder, end: float, deletion: float | None, count: int
+) -> None:
+    namespace: dict[str, Any] = {"group": "", "resource": "namespaces", "namespace": ""}
+    trace.write(0, {"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}}, **namespace)
+    trace.poll(0.5, end, **namespace)
+    if deletion:
+        trace.write(deletion, None, origin="server", **namespace)
+    assert len(found(trace)) == count
 
 
 def test_tests_that_reuse_a_name_are_not_one_wait(trace: SectionBuilder) -> None:

@@ -34,6 +34,8 @@ from crdkit.testing.traces.waits import Period
 
 _WRITES_OF_FIRST: Final = 5
 _WRITES_OF_OTHERS: Final = 2
+_MAX_WATCHES: Final = 3
+_TIME_RESOLUTION: Final = 0.005
 _MAX_COMPARED: Final = 100
 """How many of the last changes are searched for ones that differ from the very last."""
 _MAX_ALIKE: Final = 2
@@ -297,13 +299,23 @@ def _describe_delivery(change: Change, index: Index, noun: str) -> str:
     if index.section.omitted or not index.section.is_complete or any(line.repeats for line in deliveries):
         return f"The trace does not show whether a watch received {noun}."
     watches = [line for line in index.requests if line.verb == "watch" and line.object_id[:2] == change.object_id[:2]]
-    others = listed(_describe_watch(watch, change) for watch in watches)
+    nearest = sorted(watches, key=lambda watch: abs(watch.time - change.time))[:_MAX_WATCHES]
+    ends = [line for line in deliveries if line.ended and line.time <= change.time]
+    others = listed(_describe_watch(watch, change, ends) for watch in sorted(nearest, key=TIME))
     return f"No watch received {noun}{f'; {others}' if others else ''}."
 
 
-def _describe_watch(watch: Request, change: Change) -> str:
-    scope = f" in {watch.namespace}" if watch.namespace else ""
+def _describe_watch(watch: Request, change: Change, ends: Sequence[Delivery]) -> str:
+    """Return the scope of a watch, and whether it is known to have begun after a change or to have ended before it."""
+    scope = f" {watch.name}" if watch.name else ""
+    scope += f" in {watch.namespace}" if watch.namespace else ""
     if watch.code >= 400:
         return f"a watch{scope} by {program_of(watch)} got {watch.code}"
-    later = ", beginning later" if watch.time > change.time else ""
-    return f"{program_of(watch)} watched{scope}{_selectors(watch)}{later}"
+    text = f"{program_of(watch)} watched{scope}{'' if watch.name else _selectors(watch)}"
+    if watch.time > change.time:
+        return f"{text} from {clock(watch.time)}"
+    for end in ends:
+        is_same_client = (end.user, end.client, end.object_id) == (watch.user, watch.client, watch.object_id)
+        if is_same_client and abs(end.time - end.seconds - watch.time) <= watch.seconds + _TIME_RESOLUTION:
+            return f"{text} until {clock(end.time)}"
+    return text

@@ -122,11 +122,9 @@ def _describe(index: Index, followed: Collection[Request], findings: Sequence[Fi
 
 def _explanation(request: Request, index: Index, room: int) -> str:
     if request.denied_verb:
-        user = request.user
-        if user.startswith(SERVICE_ACCOUNT):
-            user = "ServiceAccount " + user.removeprefix(SERVICE_ACCOUNT).replace(":", "/")
         reason = f" ({request.denial_reason})" if request.denial_reason else ""
-        return f"{user} lacked {_missing_rule(request)}{reason}"
+        text = f"{request.user} lacked {_missing_rule(request)}{reason}"
+        return text if len(f": {text}") <= room else text.removeprefix(SERVICE_ACCOUNT)
     if request.unserved:
         is_optional = request.subresource in ("status", "scale") and request.not_found  # Only if the CRD exists.
         if is_optional:

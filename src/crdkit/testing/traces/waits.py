@@ -23,6 +23,8 @@ _MIN_SECONDS: Final = 0.8
 """Gomega's Eventually gives up after one second by default."""
 _MIN_SECONDS_UNTIL_CHANGE: Final = 3.0
 """A client that waits for a deletion while it cleans up sees a change within about two seconds."""
+_NAMESPACE_SECONDS: Final = 8.0
+"""The namespace controller takes five seconds even for an empty Namespace."""
 _MAX_PAUSE_SECONDS: Final = 2.0
 """A longer pause between two reads ends a wait, unless the client always reads at that interval."""
 _INTERVAL_TOLERANCE: Final = 0.2
@@ -80,7 +82,7 @@ def periods(index: Index) -> Iterator[Period]:
     for series in grouped(reads, _reader_and_target).values():
         for run in _runs(series):
             if _is_long(run):
-                yield from _periods_in(run, index)
+                yield from (period for period in _periods_in(run, index) if not _is_cleanup(period))
 
 
 def _is_read(request: Request) -> bool:
@@ -133,13 +135,17 @@ def _periods_in(run: Sequence[Request], index: Index) -> Iterator[Period]:
                 yield Period(index, reads[-1], reads[0].time, reads[-1].time, _count(reads))
     elif part[-1] is run[-1]:
         yield Period(index, part[-1], part[0].time, part[-1].time, _count(part))
-    elif seconds >= _MIN_SECONDS_UNTIL_CHANGE and not _continues_deletion(changes[position]):
+    elif seconds >= _MIN_SECONDS_UNTIL_CHANGE:
         yield Period(index, part[-1], part[0].time, part[-1].time, _count(part), changes[position])
 
 
-def _continues_deletion(change: Change) -> bool:
-    """Return whether our controllers went on with a deletion. KUTTL waits five seconds for each test's Namespace."""
-    return change.is_by_server and bool(string_at(change.previous, "metadata", "deletionTimestamp"))
+def _is_cleanup(period: Period) -> bool:
+    """Return whether a wait was for a deleted Namespace that went away as usual, as after each test of KUTTL."""
+    object_id = period.target.object_id
+    if object_id.resource != "namespaces":
+        return False
+    is_terminating = bool(string_at(period.source.state(object_id, period.end), "metadata", "deletionTimestamp"))
+    return is_terminating and (period.next_change is not None or period.seconds < _NAMESPACE_SECONDS)
 
 
 def _changes_of(read: Request, index: Index) -> Sequence[Change]:
