@@ -16,8 +16,9 @@ LINE_LENGTH: Final = 200
 TEXT_LENGTH: Final = LINE_LENGTH - len("    12:00:00.000 ")
 """The room in a line after its indentation and its time."""
 _MAX_NAMES: Final = 3
-_VALUE: Final = re.compile(r"""\\?"[^"]*+"|(?<!\w)'[^']*+'|(?<![\w.:+-])[a-zA-Z_.:+-]*+\d[\w.:+-]*+""")
-"""Matches a quoted text, and a word with a digit, such as a time, an address or a generated name."""
+_VALUE: Final = re.compile(r"(?<!\w)'[^']*+'|(?<![\w.:+-])[a-zA-Z_.:+-]*+\d[\w.:+-]*+")
+"""Matches a text in single quotes, and a word with a digit, such as a time, an address or a generated name."""
+_DIGITS_TO_ZERO: Final = str.maketrans("123456789", "0" * 9)
 
 
 class Name(NamedTuple):
@@ -64,7 +65,8 @@ class Fact(NamedTuple):
 
 def without_values(text: str, *names: str) -> str:
     """Return what a message has in common with those that have other names, times and values. It is for comparing."""
-    words = _words(text)
+    unquoted = "".join(text.replace('\\"', "").split('"')[::2])
+    words = _words(unquoted.translate(_DIGITS_TO_ZERO))  # Most messages are then in the cache.
     for name in sorted(names, key=len, reverse=True):  # A namespace may contain the name of its object.
         words = words.replace(_words(name), "")
     return words

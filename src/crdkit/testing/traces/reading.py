@@ -10,6 +10,8 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeVar
 
+import orjson
+
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -315,12 +317,19 @@ def _add(section: Section, values: JsonObject, objects: dict[str, bytes]) -> Non
 
 def _decode(line: bytes) -> JsonObject:
     try:
-        values = json.decode(line)
+        values = _loads(line)
     except (ValueError, RecursionError) as error:
         raise InvalidTrace("it is not JSON") from error
     if not isinstance(values, dict):
         raise InvalidTrace("it is not a JSON object")
     return values
+
+
+def _loads(line: bytes) -> Json:
+    try:
+        return orjson.loads(line)
+    except orjson.JSONDecodeError:  # Our own decoder is slower, but accepts the deepest objects that the server does.
+        return json.decode(line)
 
 
 def _checked_time(value: Json) -> float:

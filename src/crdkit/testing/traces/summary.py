@@ -149,7 +149,8 @@ def _ranked(findings: Sequence[Finding], periods: Sequence[Period], names: set[N
     """Yield the facts in the order of their rank, and then those about the simulation that have a line together."""
     groups = []
     for group in grouped(findings, lambda finding: (finding.sort, finding.cause)).values():
-        first = min(group, key=lambda finding: (_rank(finding, periods, names), -finding.line.time))
+        group.sort(key=lambda finding: -finding.line.time)
+        first = min(group, key=lambda finding: _rank(finding, periods, names))
         groups.append((_rank(first, periods, names), [first, *(other for other in group if other is not first)]))
     groups.sort(key=lambda pair: (pair[0], -pair[1][0].line.time))
     concerned = names | {finding.subject for finding in findings if finding.sort in ("finalizer", "pod")}
