@@ -221,7 +221,7 @@ class Client:
         path = self._object_path(kind, namespace, name)
         subject = self._subject(kind, namespace or "default", name)
         goal = waiting.goal(condition)
-        start = time.monotonic()
+        start = time.time()
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             reason: str | None = "it does not exist"
             if (obj := self._find(path)) is not None and (reason := waiting.unmet_reason(condition, obj)) is None:
@@ -245,7 +245,7 @@ class Client:
         if not self._backend.call(self._may_have_existed, self._resolve(kind), namespace or "default", name):
             raise AssertionError(f"cannot wait for the deletion of {kind} {name}: it has never existed")
         subject = self._subject(kind, namespace or "default", name)
-        start = time.monotonic()
+        start = time.time()
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if (obj := self._find(path)) is None:
                 self._record_wait(subject, "for its deletion", start, has_timed_out=False)
@@ -260,8 +260,8 @@ class Client:
         return Subject(resource.kind, namespace if resource.namespaced else "", name, mapping.group, resource.plural)
 
     def _record_wait(self, subject: Subject, goal: str, start: float, *, has_timed_out: bool) -> None:
-        """Add a wait that has just ended to the trace. ``start`` is a value of `time.monotonic`."""
-        self._backend.call(self._backend.trace.add, Wait(subject, goal, time.monotonic() - start, has_timed_out))
+        """Add a wait that has just ended to the trace. ``start`` is in Unix seconds."""
+        self._backend.call(self._backend.trace.add, Wait(subject, goal, start, has_timed_out))
 
     def _may_have_existed(self, mapping: RESTMapping, namespace: str, name: str) -> bool:
         registry = self._backend.server.registry

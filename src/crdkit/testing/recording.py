@@ -117,7 +117,7 @@ class RecordingClient(Client):
             subject = self._subject(match["kind"], match.get("namespace", ""), "" if is_pattern else name)
         criteria = ", ".join(f"{key}={value}" for key, value in match.items())
         goal = f"for request number {count} with {criteria or 'any attributes'}"
-        start = time.monotonic()
+        start = time.time()
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if len(requests := self.requests(**match)) >= count:
                 self._record_wait(subject, goal, start, has_timed_out=False)
@@ -136,7 +136,8 @@ class RecordingClient(Client):
         more than ``timeout`` seconds (by default the server's).
         """
         seen = 0
-        start = last_write = time.monotonic()
+        start = time.time()
+        last_write = time.monotonic()
         criteria: Match = {"verb": "write", **match}
         for _ in waiting.attempts(quiet + (self.timeout if timeout is None else timeout)):
             writes = [

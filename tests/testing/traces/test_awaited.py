@@ -183,8 +183,15 @@ def test_list_shows_the_writes_of_its_objects_alone(trace: SectionBuilder) -> No
     trace.poll(2, 5, **LIST)
     assert details(trace) == [
         'default/web: created with metadata.labels.app = "web" (create by operator)',
-        "Nothing was written during the wait. No watch received the last change.",
+        "Nothing in the list was written during the wait. No watch received the last change.",
+        "Not in the list: db has the label app=db.",
     ]
+
+
+def test_dry_run_is_among_the_writes(trace: SectionBuilder) -> None:
+    trace.request(2, "create", 201, "operator", dryRun=True)
+    trace.poll(1, 5, code=404)
+    assert details(trace)[0] == "changed nothing, since it was a dry run (create by operator)"
 
 
 def test_object_that_has_left_a_list_shows_how(trace: SectionBuilder) -> None:

@@ -301,7 +301,6 @@ def test_404_of_something_else_than_the_object(server: Server, http: httpx2.Clie
 
 def test_events_that_differ_only_in_their_object_are_counted(server: Server, http: httpx2.Client) -> None:
     for name in ("red", "blue"):
-        time.sleep(0.002)  # The latest is described, and times have whole milliseconds.
         subject = {"kind": "Kite", "namespace": "default", "name": name}
         event = {"metadata": {"name": name}, "type": "Warning", "involvedObject": subject, "message": f"{name} fell"}
         http.post("/api/v1/namespaces/default/events", json=event)
@@ -510,9 +509,7 @@ def test_assumptions_of_the_simulation_name_their_rules(cluster: Server) -> None
 def test_wait_shows_the_writes_that_had_no_effect(server: Server, http: httpx2.Client) -> None:
     server.apply(KITE)
     http.patch(f"{KITES}/a", content=b"{}", headers=MERGE)
-    time.sleep(0.005)
     http.patch(f"{KITES}/a/status", json={"metadata": {"resourceVersion": "1"}, "status": {"a": 1}}, headers=MERGE)
-    time.sleep(0.005)
     with pytest.raises(WaitTimeout):
         server.wait_for("Kite", "a", "Ready", timeout=0)
     heading, headline, *details = printed(server)[:6]
@@ -550,7 +547,6 @@ def test_wait_says_which_watch_has_received_the_last_change(
     server: Server, http: httpx2.Client, selector: str, ending: str
 ) -> None:
     with http.stream("GET", KITES, params={"watch": "true", "labelSelector": selector}):
-        time.sleep(0.005)
         server.apply(KITE)
         time.sleep(0.1)
         with pytest.raises(WaitTimeout):

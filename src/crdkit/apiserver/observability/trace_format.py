@@ -58,7 +58,7 @@ class LineEncoder:
             fields = _wait_fields(entry)
         else:
             fields = _request_fields(entry, redactor)
-        fields["time"] = round(entry.time, 3)
+        fields["time"] = round(entry.time, 6)  # A wait can begin within a millisecond of a write.
         fields["repeats"] = kept.repeats
         return encode_line(fields)
 
@@ -174,7 +174,7 @@ def _wait_fields(wait: Wait) -> JsonObject:
         "type": "wait",
         **wait.subject._asdict(),
         "message": wait.message,
-        "seconds": round(wait.seconds, 3),
+        "seconds": round(wait.time - wait.start, 6),
         "timedOut": wait.has_timed_out,
     }
 

@@ -203,7 +203,8 @@ class Wait(Entry):
 
     subject: Subject
     message: str
-    seconds: float
+    start: float
+    """When the wait began, in Unix seconds."""
     has_timed_out: bool
 
 

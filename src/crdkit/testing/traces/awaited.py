@@ -66,20 +66,19 @@ def describe(period: Period, *, is_first: bool) -> Awaited:
     object_ids = _objects(period, selection)
     is_single = object_ids == [target.object_id]
     states = [state for object_id in object_ids if (state := index.state(object_id, period.end))]
-    was_found = bool(states) or (isinstance(target, Request) and target.verb == "get" and target.code < 400)
-    if isinstance(target, Request) and target.is_for_missing_object:
-        was_found = False
+    is_missing = bool(target.name) and not states
+    if isinstance(target, Request) and target.verb == "get" and (target.code < 400 or target.is_for_missing_object):
+        is_missing = target.is_for_missing_object  # The trace does not have every object that exists.
     writes = _last_writes(period, object_ids, _WRITES_OF_FIRST if is_first else _WRITES_OF_OTHERS)
-    is_missing = bool(target.name) and not was_found
     if is_missing and writes and writes[-1].line is index.last_change(target.object_id, period.end):
         writes.pop()  # The sentence about the missing object has its deletion.
     details = [_describe_write(write, "" if is_single else object_name(write.line)) for write in writes]
-    if was_found:
-        details += _about_silence(period, object_ids)
-    elif is_missing:
+    if is_missing:
         details += _about_missing_object(period)
-    elif selection.is_known:
-        details += _about_near_matches(period, selection)
+    elif target.name or states:
+        details += _about_silence(period, object_ids)
+    if not target.name and selection.is_known:
+        details += _about_near_matches(period, selection, is_empty=not states)
     kind = index.name_of(target).kind
     names = {index.name_of(target), *(Name(kind, key.namespace, key.name) for key in object_ids)}
     owners = {owner for state in states for owner in _owners(state)}
@@ -120,7 +119,7 @@ def _selectors(request: Request) -> str:
 
 
 def _objects(period: Period, selection: Selection) -> list[ObjectId]:
-    """Return the object of a wait, or those that were in its list when they were created, or at its start or end."""
+    """Return the object of a wait, or those that were in its list at its start or end, or have just left it."""
     index = period.source
     target = period.target
     if target.name and (target.namespace or not isinstance(target, Wait | Delivery)):
@@ -139,14 +138,14 @@ def _objects(period: Period, selection: Selection) -> list[ObjectId]:
 
 
 def _requests(period: Period, object_ids: Sequence[ObjectId]) -> list[Request]:
-    """Return the writes to some objects up to the end of a wait that were rejected or changed nothing."""
+    """Return the writes to some objects up to the end of a wait that were rejected, changed nothing or were dry runs."""
     target = period.target
     wanted = set(object_ids)
     if not target.name or not period.source.state(target.object_id, period.start):
         # The authorizer rejects a create before its name is read.
         wanted.add(target.object_id._replace(name=""))
     writes = (line for line in period.source.requests if line.verb in WRITE_VERBS and line.time <= period.end)
-    futile = (line for line in writes if line.code >= 400 or changes_nothing(line))
+    futile = (line for line in writes if line.code >= 400 or line.dry_run or changes_nothing(line))
     return [line for line in futile if line.object_id in wanted]
 
 
@@ -204,6 +203,8 @@ def _effect(line: Change | Request, room: int) -> str:
             return fields.describe_fields(fields.changed_fields(line), room) or "changed only managedFields"
         values = fields.describe_fields(fields.changed_fields(line), room - len("created with "))
         return f"created with {values}" if values else "created"
+    if line.code < 400 and line.dry_run:
+        return "changed nothing, since it was a dry run"
     if line.code < 400:
         return "changed nothing, since the patch was empty" if line.empty_patch else "changed nothing"
     outcome = f"rejected with {line.code}"
@@ -260,20 +261,27 @@ def _about_trigger(trigger: Change, period: Period) -> Iterator[str]:
         yield _describe_delivery(trigger, index, "that change")
 
 
-def _about_near_matches(period: Period, selection: Selection) -> Iterator[str]:
-    """Yield the objects that one thing has kept out of a list."""
+def _about_near_matches(period: Period, selection: Selection, *, is_empty: bool) -> Iterator[str]:
+    """Yield the objects that one thing has kept out of a list. Other namespaces count only if the list is empty."""
     index = period.source
-    near = []
+    namespace = period.target.namespace
+    nearby = []
+    elsewhere = []
     for object_id in reversed(index.objects_of(period.target)):
         state = index.state(object_id, period.end)
         mismatches = list(selection.mismatches(object_id, state))
-        if state and len(mismatches) == 1:
-            near.append(
-                (mismatches[0].startswith("is in"), f"{path_of(object_id, period.target.namespace)} {mismatches[0]}")
-            )
-    near.sort(key=lambda pair: pair[0])
-    others = f": {listed(text for _, text in near)}" if near else ""
-    yield f"No object in the trace was in the list at the end{others}."
+        if not state or len(mismatches) != 1:
+            continue
+        text = f"{path_of(object_id, namespace)} {mismatches[0]}"
+        if namespace in ("", object_id.namespace):
+            nearby.append(text)
+        else:
+            elsewhere.append(text)
+    if is_empty:
+        others = listed(nearby + elsewhere)
+        yield f"No object in the trace was in the list at the end{f': {others}' if others else ''}."
+    elif nearby:
+        yield f"Not in the list: {listed(nearby)}."
 
 
 def _about_silence(period: Period, object_ids: Sequence[ObjectId]) -> Iterator[str]:
@@ -287,7 +295,8 @@ def _about_silence(period: Period, object_ids: Sequence[ObjectId]) -> Iterator[s
         yield "The trace is incomplete, and has no change during the wait."
         return
     has_writes = any(request.time > period.start for request in _requests(period, object_ids))
-    silence = "Nothing changed during the wait." if has_writes else "Nothing was written during the wait."
+    subject = "Nothing" if period.target.name else "Nothing in the list"
+    silence = f"{subject} {'changed' if has_writes else 'was written'} during the wait."
     yield f"{silence} {_describe_delivery(last, index, 'the last change')}" if last else silence
 
 

@@ -13,7 +13,7 @@ from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.storage.types import Entry
-from crdkit.apiserver.trace.entries import AnyEntry, Change, Note, RequestEntry, Subject, Wait
+from crdkit.apiserver.trace.entries import AnyEntry, Category, Change, Note, RequestEntry, Subject, Wait
 from crdkit.apiserver.trace.secrets import Redactor
 from crdkit.apiserver.trace.trace import Excerpt
 from crdkit.testing.traces import reading, summary
@@ -112,9 +112,13 @@ class LiveSection:
         users = {request.user for request in requests if request.code == 403}
 
         def is_needed(entry: AnyEntry) -> bool:
-            return isinstance(entry, Note) or (isinstance(entry, RequestEntry) and entry.user in users)
+            if isinstance(entry, Note):
+                return entry.category is not Category.RESET
+            return isinstance(entry, RequestEntry) and entry.user in users
 
         needed = Excerpt([kept for kept in entries if is_needed(kept.entry)], omitted)
+        if not needed.entries:
+            return []
         return summary.doubts(reading.parse(section_lines(self._description, needed, self._trace.secrets.redactor())))
 
     async def _excerpt(self) -> Excerpt:

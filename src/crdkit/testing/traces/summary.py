@@ -192,35 +192,34 @@ def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
     lines = [] if any(topic.heading != _NOT_SIMULATED for topic in summary.topics) else [_NOTHING]
     omissions = []
     for topic in summary.topics:
-        if topic.heading == _NOT_SIMULATED:
+        if topic.heading == _WAITS:
+            lines.append(f"{topic.heading}:")
+            for fact in topic.facts:
+                lines += [f"  {fact.text}", *(f"    {text}" for text in fact.details)]
+        elif topic.heading == _FACTS:
+            # The caller's title, this heading, what is not simulated and the omissions each need a line.
+            room = max(MAX_LINES - 4 - len(lines) - len(footer), 0)
+            shown = topic.facts[: min(topic.shown, room)]
+            if shown:
+                lines += [f"{topic.heading}:", *_with_output(shown, room - len(shown))]
+            if len(shown) < len(topic.facts):
+                omissions.append(f"facts of lower rank ({len(topic.facts) - len(shown):,})")
+        else:
             others = f" (1 of {len(topic.facts):,})" if len(topic.facts) > 1 else ""
             lines.append(f"{topic.heading}{others}: {topic.facts[0].text}")
-            continue
-        # The caller's title, this heading, what is not simulated and the omissions each need a line.
-        room = MAX_LINES - 4 - len(lines) - len(footer)
-        texts, count = _render_facts(topic, room)
-        lines += [f"{topic.heading}:", *texts] if texts else []
-        if count < len(topic.facts):
-            omissions.append(f"facts of lower rank ({len(topic.facts) - count:,})")
     if omissions := [*omissions, *summary.omissions]:
         lines.append(f"Left out: {'; '.join(omissions)}.")
     return [*map(_fitted, lines), *map(escaping.terminal, footer)]
 
 
-def _render_facts(topic: Topic, room: int) -> tuple[list[str], int]:
-    """Return the lines for those facts of a topic that fit into some ``room``, and the number of these facts."""
-    facts = topic.facts[: min(topic.shown, max(room, 0))]
-    if topic.heading == _WAITS:
-        return [line for fact in facts for line in (f"  {fact.text}", *(f"    {text}" for text in fact.details))], len(
-            facts
-        )
-    lines = []
-    details_left = min(_MAX_DETAILS, room - len(facts))
+def _with_output(facts: Sequence[Fact], room: int) -> Iterator[str]:
+    """Yield the line of each fact, with the last of its details for which there is ``room``."""
+    remaining = min(_MAX_DETAILS, room)
     for fact in facts:
-        details = fact.details[-details_left:] if details_left > 0 else ()
-        details_left -= len(details)
-        lines += [f"  {fact.text}", *(f"    | {text}" for text in details)]
-    return lines, len(facts)
+        details = fact.details[-remaining:] if remaining else ()
+        remaining -= len(details)
+        yield f"  {fact.text}"
+        yield from (f"    | {text}" for text in details)
 
 
 def _fitted(line: str) -> str:
@@ -255,17 +254,12 @@ def _forbidden(section: Section) -> Iterator[Doubt]:
     """Yield the requests of ServiceAccounts that got a 403 and did not succeed later."""
     for request, has_later_success in reversed(list(rejections.with_later_success(section.of_type(Request)))):
         is_forbidden = request.code == 403 and not request.fault and "NamespaceTerminating" not in request.causes
-        if (
-            is_forbidden
-            and not has_later_success
-            and request.user.startswith(SERVICE_ACCOUNT)
-            and not request.is_by_server
-        ):
+        is_by_account = request.user.startswith(SERVICE_ACCOUNT) and not request.is_by_server
+        if is_forbidden and is_by_account and not has_later_success:
             account = request.user.removeprefix(SERVICE_ACCOUNT).replace(":", "/")
             action = f"may not {request.denied_verb}" if request.denied_verb else f"got 403 for {request.verb}"
-            yield Doubt(
-                _ONCE_FORBIDDEN if section.omitted else _FORBIDDEN, f"{account} {action} {endpoint_of(request)}"
-            )
+            sort = _ONCE_FORBIDDEN if section.omitted else _FORBIDDEN
+            yield Doubt(sort, f"{account} {action} {endpoint_of(request)}")
 
 
 def render_doubts(found: Sequence[Doubt]) -> list[str]:
