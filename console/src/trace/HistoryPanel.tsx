@@ -87,7 +87,7 @@ export function HistoryPanel({ params, takesFocus }: { params: Params; takesFocu
 function WriteList({ writes, onPage }: { writes: Writes; onPage: (page: number) => void }) {
   const list = useScrollToCurrent<HTMLDivElement>(writes);
   const { items, total, page, pages, current, waitEnd } = writes;
-  if (!total) return <EmptyState icon="note" title="No writes in this section" />;
+  if (!total) return <EmptyState icon="note" title="No writes to this object" />;
   const cards = items.map((write) =>
     "revision" in write ? <ChangeCard change={write} reveal /> : <RequestCard row={write} />,
   );

@@ -116,7 +116,8 @@ class RecordingClient(Client):
             is_pattern = glob.escape(name) != name
             subject = self._subject(match["kind"], match.get("namespace", ""), "" if is_pattern else name)
         criteria = ", ".join(f"{key}={value}" for key, value in match.items())
-        goal = f"for request number {count} with {criteria or 'any attributes'}"
+        quantity = "a request" if count == 1 else f"{count} requests"
+        goal = f"for {quantity} with {criteria}" if criteria else f"for {quantity}"
         start = time.time()
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if len(requests := self.requests(**match)) >= count:
@@ -150,7 +151,7 @@ class RecordingClient(Client):
         self._record_wait(_most_written(writes), "for clients to stop writing", start, has_timed_out=True)
         frequent = Counter(map(repr, writes)).most_common(_SHOWN_WRITES)
         lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
-        raise WaitTimeout("\n  ".join([f"clients did not stop writing for {quiet:g}s", *lines]))
+        raise WaitTimeout("\n  ".join([f"clients kept writing, without a pause of {quiet:g}s", *lines]))
 
     def minimal_role(self, *, user: str | None = None, name: str = "operator", cluster_wide: bool = False) -> str:
         """Return YAML for the smallest ClusterRole and Roles that would allow the requests that clients have sent.

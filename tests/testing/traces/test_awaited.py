@@ -98,7 +98,9 @@ def test_change_between_two_watches(trace: SectionBuilder) -> None:
     trace.add("delivery", 0.2, user="admin", client="operator", name="", namespace="", ended=True, seconds=0.2)
     trace.write(0.5, {})
     trace.poll(1, 5)
-    assert details(trace)[-1].endswith("the last change; operator watched until T, operator watched from T.")
+    assert details(trace)[-1].endswith(
+        "the last change; operator watched until T, operator began to watch afterwards, at T."
+    )
 
 
 def test_nothing_is_denied_if_the_trace_lacks_entries() -> None:
@@ -133,7 +135,7 @@ def test_missing_object_is_shown_with_similar_ones_and_with_the_edit_before_it(t
     trace.poll(1, 5, code=404, **CONFIG_MAP)
     assert trace.summary()[1:] == [
         "ConfigMap default/a-config: read 9 times in 4.0s by suite; the last read got 404",
-        "It was not there: nobody has created it since the trace began.",
+        "The object was missing: nobody has created it since the trace began.",
         "These differ only in name or namespace: other/a-config, a-cfg.",
         "before the wait, Kite a: created with spec.lines = 1 (create by suite)",
         "No watch received that change.",
@@ -145,7 +147,7 @@ def test_object_that_a_later_test_creates_was_still_missing(trace: SectionBuilde
     trace.write(25, {})
     assert trace.summary()[1:] == [
         "Kite default/a: read 201 times in 20.0s by suite; the last read got 404",
-        "It was not there: operator created it later, at T.",
+        "The object was missing: operator created it later, at T.",
     ]
 
 
@@ -153,7 +155,7 @@ def test_missing_object_names_who_deleted_it(trace: SectionBuilder) -> None:
     trace.write(0, {})
     trace.write(0.5, None, "cleaner")
     trace.poll(1, 5, code=404)
-    assert details(trace)[-1] == "It was not there: it was deleted by cleaner at T."
+    assert details(trace)[-1] == "The object was missing: it was deleted by cleaner at T."
 
 
 def test_denied_create_is_among_the_writes_of_a_missing_object(trace: SectionBuilder) -> None:

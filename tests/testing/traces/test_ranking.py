@@ -102,7 +102,7 @@ def test_provoked_rejections_leave_room_for_that_of_another_client(trace: Sectio
         trace.request(number, "create", 422, message="x" * number)
     lines = facts(trace)
     assert lines[1].endswith("by operator: the cause")
-    assert lines[-1] == "Left out: facts of lower rank (28)."
+    assert lines[-1] == "Left out: facts of lower rank, which the trace has (28)."
 
 
 def test_routine_is_counted_beside_a_wait_and_shown_without_one(trace: SectionBuilder) -> None:
@@ -110,7 +110,7 @@ def test_routine_is_counted_beside_a_wait_and_shown_without_one(trace: SectionBu
     trace.write(0.1, {}, name="b")
     assert facts(trace) == ["404 get Kite default/b by operator: operator created it later, at T"]
     trace.poll(1, 5)
-    assert trace.summary()[-1] == "Left out: facts of lower rank (1)."
+    assert trace.summary()[-1] == "Left out: facts of lower rank, which the trace has (1)."
 
 
 def test_updates_that_have_ended_are_given_with_their_times(trace: SectionBuilder) -> None:

@@ -426,7 +426,7 @@ def test_conflicts_name_the_write_that_they_lost_against(server: Server, http: h
     assert set(printed(server)[1:]) == {
         f"409 update Kite default/a by operator (a later update succeeded): {winner}",
         f"409 delete Kite default/a by operator: {winner}",
-        "409 create Kite default/a by operator: lost against create by crdkit-testing at T",
+        "409 create Kite default/a by operator: already created by crdkit-testing at T",
     }
 
 
@@ -531,7 +531,7 @@ def test_wait_for_a_misspelled_name_shows_an_object_of_the_checkpoint() -> None:
         with pytest.raises(WaitTimeout):
             server.wait_for("ConfigMap", "blue-ordr", timeout=0.1)
         assert printed(server)[2:] == [
-            "It was not there: nobody has created it since the server was reset.",
+            "The object was missing: nobody has created it since the server was reset.",
             "These differ only in name or namespace: blue-order.",
         ]
 

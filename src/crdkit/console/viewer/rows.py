@@ -112,8 +112,10 @@ class RowFormatter:
         }
 
     def search_text(self, row: Row) -> str:
-        """Return the names and the messages of a row in lower case."""
+        """Return the action, the client, the status, the names and the messages of a row in lower case."""
         texts = [self._target(row.line)]
+        if isinstance(row.line, Request):
+            texts += [str(row.line.code), action_of(row.line), client_of(row.line)]
         texts += [f"{obj.id} {obj.title}" for obj in self._objects.objects_of([row.line, *row.changes])]
         texts += [f"{remark.label} {remark.text}" for remark in _remarks(row)]
         if isinstance(row.line, LogEntry):

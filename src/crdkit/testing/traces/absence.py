@@ -23,7 +23,7 @@ _MAX_NAME_LENGTH: Final = 253
 
 def describe_deletion(deletion: Change) -> str:
     """Return who has removed an object, and why if that was one of our controllers."""
-    verb = "deleted" if deletion.verb in ("", "delete", "deletecollection") else "finalized"
+    verb = "deleted" if deletion.verb in ("", "delete", "deletecollection") else "finalized and so deleted"
     reason = f", because {deletion.reason}" if deletion.reason else ""
     return f"{verb} by {program_of(deletion)}{reason}"
 

@@ -18,6 +18,7 @@ from crdkit.apiserver.trace.entries import Origin
 from crdkit.testing.traces import absence, fields
 from crdkit.testing.traces.absence import Selection, path_of
 from crdkit.testing.traces.facts import (
+    SERVICE_ACCOUNT,
     TEXT_LENGTH,
     Fact,
     Name,
@@ -100,14 +101,15 @@ def _headline(period: Period) -> str:
     target = period.target
     name = period.source.name_of(target)
     subject = str(name) if target.name or not name.kind else f"the list of {name}"
-    prefix = f"{clock(period.start)} {subject}".rstrip()
+    if isinstance(target, Request) and not target.name:
+        subject += _selectors(target)
+    prefix = f"{clock(period.start)} {subject}:" if subject else clock(period.start)
     if isinstance(target, Wait):
         outcome = "timed out" if target.timed_out else "succeeded"
-        return f"{prefix}: the test waited {period.seconds:.1f}s {target.message}, and {outcome}"
+        return f"{prefix} the test waited {period.seconds:.1f}s {target.message}, and {outcome}"
     if isinstance(target, Delivery):
-        return f"{prefix}: watched for {period.seconds:.1f}s by {program_of(target)}"
-    selectors = "" if target.name else _selectors(target)
-    text = f"{prefix}{selectors}: read {period.reads:,} times in {period.seconds:.1f}s by {program_of(target)}"
+        return f"{prefix} watched for {period.seconds:.1f}s by {program_of(target)}"
+    text = f"{prefix} read {period.reads:,} times in {period.seconds:.1f}s by {program_of(target)}"
     if period.next_change:
         text += f", until the next {period.next_change.operation} by {program_of(period.next_change)}"
     return f"{text}; the last read got {target.code}" if target.code >= 400 else text
@@ -138,7 +140,7 @@ def _objects(period: Period, selection: Selection) -> list[ObjectId]:
 
 
 def _requests(period: Period, object_ids: Sequence[ObjectId]) -> list[Request]:
-    """Return the writes to some objects up to the end of a wait that were rejected, changed nothing or were dry runs."""
+    """Return the writes to some objects up to the end of a wait that stored nothing, such as the rejected ones."""
     target = period.target
     wanted = set(object_ids)
     if not target.name or not period.source.state(target.object_id, period.start):
@@ -220,7 +222,7 @@ def _about_missing_object(period: Period) -> Iterator[str]:
     """Yield who deleted the object of a wait, or else that nobody created it and which objects resemble it."""
     index = period.source
     target = period.target
-    yield f"It was not there: {absence.explain_missing(target, period.end, index)}."
+    yield f"The object was missing: {absence.explain_missing(target, period.end, index)}."
     was_deleted = index.last_change(target.object_id, period.end) is not None
     if not was_deleted and (similar := absence.similar_objects(target, period.end, index)):
         yield f"These differ only in name or namespace: {similar}."
@@ -303,15 +305,24 @@ def _about_silence(period: Period, object_ids: Sequence[ObjectId]) -> Iterator[s
 def _describe_delivery(change: Change, index: Index, noun: str) -> str:
     """Return which watches have received a change, or else which ones there were for its resource."""
     deliveries = [line for line in index.section.deliveries if line.object_id[:2] == change.object_id[:2]]
-    if receivers := [program_of(line) for line in deliveries if change.revision in line.revisions]:
+    if receivers := [_watcher(line) for line in deliveries if change.revision in line.revisions]:
         return f"{noun.capitalize()} reached a watch of {listed(receivers)}."
     if index.section.omitted or not index.section.is_complete or any(line.repeats for line in deliveries):
         return f"The trace does not show whether a watch received {noun}."
     watches = [line for line in index.requests if line.verb == "watch" and line.object_id[:2] == change.object_id[:2]]
+    # A watch of this one object that begins later is that of the wait itself.
+    watches = [watch for watch in watches if not (watch.name and watch.time > change.time)]
     nearest = sorted(watches, key=lambda watch: abs(watch.time - change.time))[:_MAX_WATCHES]
     ends = [line for line in deliveries if line.ended and line.time <= change.time]
     others = listed(_describe_watch(watch, change, ends) for watch in sorted(nearest, key=TIME))
     return f"No watch received {noun}{f'; {others}' if others else ''}."
+
+
+def _watcher(line: Line) -> str:
+    """Return who is behind a watch. It has no field manager, and its program may be only the name of a library."""
+    if line.user.startswith(SERVICE_ACCOUNT):
+        return f"{program_of(line)} ({line.user.removeprefix(SERVICE_ACCOUNT)})"
+    return program_of(line)
 
 
 def _describe_watch(watch: Request, change: Change, ends: Sequence[Delivery]) -> str:
@@ -319,10 +330,11 @@ def _describe_watch(watch: Request, change: Change, ends: Sequence[Delivery]) ->
     scope = f" {watch.name}" if watch.name else ""
     scope += f" in {watch.namespace}" if watch.namespace else ""
     if watch.code >= 400:
-        return f"a watch{scope} by {program_of(watch)} got {watch.code}"
-    text = f"{program_of(watch)} watched{scope}{'' if watch.name else _selectors(watch)}"
+        return f"a watch{scope} by {_watcher(watch)} got {watch.code}"
+    scope += "" if watch.name else _selectors(watch)
     if watch.time > change.time:
-        return f"{text} from {clock(watch.time)}"
+        return f"{_watcher(watch)} began to watch{scope} afterwards, at {clock(watch.time)}"
+    text = f"{_watcher(watch)} watched{scope}"
     for end in ends:
         is_same_client = (end.user, end.client, end.object_id) == (watch.user, watch.client, watch.object_id)
         if is_same_client and abs(end.time - end.seconds - watch.time) <= watch.seconds + _TIME_RESOLUTION:

@@ -142,7 +142,7 @@ def _explanation(request: Request, index: Index, room: int) -> str:
         history = index.histories.get(request.object_id, ())
         creations = [change for change in history if change.operation == "create" and change.time <= request.time]
         if creations and index.has_all_changes(request.object_id, creations[-1].time):
-            return f"lost against create by {program_of(creations[-1])} at {clock(creations[-1].time)}"
+            return f"already created by {program_of(creations[-1])} at {clock(creations[-1].time)}"
     message = storage_errors.summarize(request.message)
     return message[match.end() :] if (match := _INVALID.match(message)) else message
 

@@ -203,7 +203,7 @@ def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
             if shown:
                 lines += [f"{topic.heading}:", *_with_output(shown, room - len(shown))]
             if len(shown) < len(topic.facts):
-                omissions.append(f"facts of lower rank ({len(topic.facts) - len(shown):,})")
+                omissions.append(f"facts of lower rank, which the trace has ({len(topic.facts) - len(shown):,})")
         else:
             others = f" (1 of {len(topic.facts):,})" if len(topic.facts) > 1 else ""
             lines.append(f"{topic.heading}{others}: {topic.facts[0].text}")
