@@ -92,7 +92,24 @@ def test_secret(apiserver):
     apiserver.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "stringData": {"key": value}})
     logging.getLogger("operator").error("read %s", value)
     logging.getLogger("operator").error("done")
+    apiserver.reset()
     assert value == "another"
+"""
+UNUSUAL: Final = """
+import logging, pathlib
+from unittest import mock
+
+def test_logs_with_a_mock_for_the_time(apiserver):
+    with mock.patch("time.time"):
+        logging.getLogger("operator").error("now")
+
+def test_time_out_of_range(apiserver, monkeypatch):
+    monkeypatch.setattr("time.time", lambda: 1e11)
+    assert False
+
+def test_source_is_edited(apiserver):
+    pathlib.Path(__file__).write_text("pass")
+    assert False
 """
 
 
@@ -161,6 +178,12 @@ def test_trace_has_the_failed_assertion_and_the_log_without_secrets(tmp_path: Pa
     plain, secret = reading.read(tmp_path / "trace.jsonl")
     assert plain.failure == "test_operator.py:7\nassert lines == 3\nAssertionError: assert 2 == 3"
     assert plain.logs[0].lines == ["ERROR operator: cannot fly", "KeyError: 'wind'"]
-    assert secret.failure == 'test_operator.py:14\nassert value == "another"\nAssertionError'
+    assert secret.failure == 'test_operator.py:15\nassert value == "another"\nAssertionError'
     assert secret.logs[0].lines[1:] == ["", "ERROR operator: done"]
     assert "xyzzy" not in (tmp_path / "trace.jsonl").read_text()
+
+
+def test_mocks_and_edited_source_do_not_end_the_session(tmp_path: Path) -> None:
+    output = run(tmp_path, UNUSUAL, "--crdkit-trace-file=trace.jsonl")
+    assert "2 failed, 1 passed" in output
+    assert "There is no summary, because of an error: InvalidTrace" in output

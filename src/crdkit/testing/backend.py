@@ -7,6 +7,7 @@ import threading
 from collections import deque
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, ParamSpec, TypeVar
@@ -100,6 +101,11 @@ class Backend:
             return function(*args, **kwargs)
 
         return self.run(call())
+
+    def call_soon(self, function: Callable[[], object]) -> None:
+        """Call a function in the server's thread before any later call, without waiting, unless the server stopped."""
+        with suppress(RuntimeError):  # The event loop is closed.
+            self._loop.call_soon_threadsafe(function)
 
     async def request(
         self, method: str, path: str, content: bytes, content_type: str, *, is_poll: bool = False

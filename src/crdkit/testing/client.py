@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import builtins
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from functools import partial
 from typing import Any, Final, Literal, TypedDict
 from urllib.parse import urlencode
 
@@ -219,18 +221,14 @@ class Client:
         Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds (by default the server's).
         """
         path = self._object_path(kind, namespace, name)
-        subject = self._subject(kind, namespace or "default", name)
-        goal = waiting.goal(condition)
-        start = time.time()
-        for _ in waiting.attempts(self.timeout if timeout is None else timeout):
-            reason: str | None = "it does not exist"
-            if (obj := self._find(path)) is not None and (reason := waiting.unmet_reason(condition, obj)) is None:
-                self._record_wait(subject, goal, start, has_timed_out=False)
-                return obj
-        if obj is None:
-            self.request("GET", path)  # The trace then has the 404.
-        self._record_wait(subject, goal, start, has_timed_out=True)
-        raise WaitTimeout(f"timed out waiting for {kind} {name}: {reason}\n{self._describe(obj, name)}")
+        with self._recorded_wait(self._subject(kind, namespace or "default", name), waiting.goal(condition)):
+            for _ in waiting.attempts(self.timeout if timeout is None else timeout):
+                reason: str | None = "it does not exist"
+                if (obj := self._find(path)) is not None and (reason := waiting.unmet_reason(condition, obj)) is None:
+                    return obj
+            if obj is None:
+                self.request("GET", path)  # The trace then has the 404.
+            raise WaitTimeout(f"timed out waiting for {kind} {name}: {reason}\n{self._describe(obj, name)}")
 
     def wait_for_deletion(
         self, kind: str, name: str, *, namespace: str = "default", timeout: float | None = None
@@ -244,14 +242,11 @@ class Client:
         path = self._object_path(kind, namespace, name)
         if not self._backend.call(self._may_have_existed, self._resolve(kind), namespace or "default", name):
             raise AssertionError(f"cannot wait for the deletion of {kind} {name}: it has never existed")
-        subject = self._subject(kind, namespace or "default", name)
-        start = time.time()
-        for _ in waiting.attempts(self.timeout if timeout is None else timeout):
-            if (obj := self._find(path)) is None:
-                self._record_wait(subject, "for its deletion", start, has_timed_out=False)
-                return
-        self._record_wait(subject, "for its deletion", start, has_timed_out=True)
-        raise WaitTimeout(f"timed out waiting for the deletion of {kind} {name}\n{self._describe(obj, name)}")
+        with self._recorded_wait(self._subject(kind, namespace or "default", name), "for its deletion"):
+            for _ in waiting.attempts(self.timeout if timeout is None else timeout):
+                if (obj := self._find(path)) is None:
+                    return
+            raise WaitTimeout(f"timed out waiting for the deletion of {kind} {name}\n{self._describe(obj, name)}")
 
     def _subject(self, kind: str, namespace: str, name: str) -> Subject:
         """Return the names under which the trace has an object, given any name of its kind that kubectl accepts."""
@@ -259,9 +254,18 @@ class Client:
         resource = mapping.resource
         return Subject(resource.kind, namespace if resource.namespaced else "", name, mapping.group, resource.plural)
 
-    def _record_wait(self, subject: Subject, goal: str, start: float, *, has_timed_out: bool) -> None:
-        """Add a wait that has just ended to the trace. ``start`` is in Unix seconds."""
-        self._backend.call(self._backend.trace.add, Wait(subject, goal, start, has_timed_out))
+    @contextmanager
+    def _recorded_wait(self, subject: Subject, goal: str) -> Iterator[None]:
+        """Add a ``with`` block to the trace as a wait. Any exception is a failure, also that of pytest-timeout."""
+        wait = Wait(subject, goal, time.time(), has_failed=True)
+        try:
+            yield
+            wait.has_failed = False
+        finally:
+            self._record(wait)
+
+    def _record(self, wait: Wait) -> None:
+        self._backend.call_soon(partial(self._backend.trace.add, wait))
 
     def _may_have_existed(self, mapping: RESTMapping, namespace: str, name: str) -> bool:
         registry = self._backend.server.registry

@@ -8,7 +8,7 @@ import os
 import time
 import warnings
 from collections.abc import Generator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
@@ -309,7 +309,9 @@ def _failure(item: pytest.Item, call: pytest.CallInfo[None]) -> Failure | None:
     entries = [entry for entry in traceback if entry.path == item.path] or traceback
     entry = entries[-1]
     place = f"{os.path.basename(entry.path)}:{entry.lineno + 1}"  # noqa: PTH119 (it need not be a path)
-    statement = str(entry.statement.deindent()) if entry.frame.code.fullsource else ""
+    statement = ""
+    with suppress(IndexError, AssertionError):  # The file has been edited, or the code has none.
+        statement = str(entry.statement.deindent())
     # The further lines of a WaitTimeout have the whole object, which the trace has anyway.
     message = call.excinfo.exconly().partition("\nLast state:")[0]
     return Failure(place, statement, call.excinfo.typename, message)

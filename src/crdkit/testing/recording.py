@@ -11,7 +11,7 @@ from typing import Any, Final, Unpack
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.test_hooks.matching import decode_body, target_of
 from crdkit.apiserver.test_hooks.roles import minimal_roles
-from crdkit.apiserver.trace.entries import Category, RequestEntry, Subject
+from crdkit.apiserver.trace.entries import Category, RequestEntry, Subject, Wait
 from crdkit.testing import waiting
 from crdkit.testing.client import Client, Match
 from crdkit.testing.errors import WaitTimeout
@@ -118,13 +118,11 @@ class RecordingClient(Client):
         criteria = ", ".join(f"{key}={value}" for key, value in match.items())
         quantity = "a request" if count == 1 else f"{count} requests"
         goal = f"for {quantity} with {criteria}" if criteria else f"for {quantity}"
-        start = time.time()
-        for _ in waiting.attempts(self.timeout if timeout is None else timeout):
-            if len(requests := self.requests(**match)) >= count:
-                self._record_wait(subject, goal, start, has_timed_out=False)
-                return requests[count - 1]
-        self._record_wait(subject, goal, start, has_timed_out=True)
-        raise WaitTimeout(f"timed out with {len(requests)} of {count} requests that match {match}")
+        with self._recorded_wait(subject, goal):
+            for _ in waiting.attempts(self.timeout if timeout is None else timeout):
+                if len(requests := self.requests(**match)) >= count:
+                    return requests[count - 1]
+            raise WaitTimeout(f"timed out with {len(requests)} of {count} requests that match {match}")
 
     def wait_until_idle(self, quiet: float = 2.0, *, timeout: float | None = None, **match: Unpack[Match]) -> None:
         """Wait until clients have sent no write for ``quiet`` seconds, which shows that an operator has settled.
@@ -148,7 +146,7 @@ class RecordingClient(Client):
                 seen, last_write = len(writes), time.monotonic()
             elif time.monotonic() - last_write >= quiet:
                 return
-        self._record_wait(_most_written(writes), "for clients to stop writing", start, has_timed_out=True)
+        self._record(Wait(_most_written(writes), "for clients to stop writing", start, has_failed=True))
         frequent = Counter(map(repr, writes)).most_common(_SHOWN_WRITES)
         lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
         raise WaitTimeout("\n  ".join([f"clients kept writing, without a pause of {quiet:g}s", *lines]))

@@ -7,7 +7,9 @@ import logging
 import re
 from collections import deque
 from collections.abc import Coroutine
+from functools import partial
 from pathlib import Path
+from time import time  # This name is not replaced when a test patches time.time.
 from typing import Any, Final, TypeVar
 
 from typing_extensions import override
@@ -40,7 +42,7 @@ class LogRecorder(logging.Handler):
             text = f"{record.levelname} {record.name}: (a message that cannot be formatted)"
         if len(text) > _MAX_RECORD_LENGTH:  # In a part of the text, a secret could not be recognized.
             text = f"{record.levelname} {record.name}: (a message of {len(text):,} characters)"
-        self._pieces.append((record.created, text.encode(errors="replace") + b"\n"))
+        self._pieces.append((time(), text.encode(errors="replace") + b"\n"))
 
     def pieces(self) -> Pieces:
         """Return the text of each record after its time."""
@@ -57,12 +59,18 @@ class TestTrace:
         self._title = title
         self._path = path
         self._section = LiveSection(backend.server, backend.settings, backend.simulation, title)
-        backend.trace.begin_test()
+        backend.call_soon(partial(backend.trace.begin_test, backend.server.registry.cache, self._section.first_number))
         self.log_recorder = LogRecorder()
         self._footer: list[str] | None = None
 
     def explain(self, failure: Failure | None = None) -> str:
         """Return the summary for a test that has failed, after saving its trace."""
+        try:
+            return self._explain(failure)
+        except Exception as error:  # noqa: BLE001 (it would end the session, and the test's mocks are still active)
+            return f"There is no summary, because of an error: {error!r}"
+
+    def _explain(self, failure: Failure | None) -> str:
         capturing = self._section.capture(has_failed=True, failure=failure, own_log=self.log_recorder.pieces())
         if (capture := self._ask_server(capturing)) is None:
             return "There is no summary, because the server has stopped or does not respond."
@@ -72,8 +80,12 @@ class TestTrace:
 
     def keep(self) -> list[str]:
         """Save the files of a test that has not failed, and return a line that says why if that is not possible."""
-        if self._footer is not None:
-            return []
+        try:
+            return self._keep() if self._footer is None else []
+        except Exception as error:  # noqa: BLE001 (as in explain)
+            return [f"The trace lacks a test, because of an error: {error!r}"]
+
+    def _keep(self) -> list[str]:
         if (capture := self._ask_server(self._section.capture(own_log=self.log_recorder.pieces()))) is None:
             return ["The trace lacks a test, because the server has stopped or does not respond."]
         try:

@@ -65,6 +65,12 @@ def test_deliveries_share_an_entry_until_a_reader_has_seen_it(trace: Trace, monk
     assert [(entry.revisions, entry.has_ended) for entry in deliveries] == [([1, 2], False), ([3], False), ([], True)]
 
 
+def test_long_names_of_watches_count_toward_the_limit(trace: Trace) -> None:
+    for number in range(40):
+        WatchRecorder(trace, Watcher("a", "", Subject("Pod", "", f"{number}" * 20_000))).end()
+    assert len(trace.excerpt().entries) < 5
+
+
 def test_requests_are_complete_or_an_error(trace: Trace) -> None:
     trace.add(request("first"))
     for number in range(1000):

@@ -96,7 +96,7 @@ def test_wait_and_time_axis_lead_to_their_time(page, tmp_path) -> None:
         page.goto(viewer.link)
         page.get_by_role("link", name="Show in the timeline").click()
         current = page.locator(".timeline [aria-current]")
-        expect(current).to_contain_text("Timed out after: 10.0 s")
+        expect(current).to_contain_text("Failed after: 10.0 s")
         expect(current).to_be_in_viewport()
         expect(page.get_by_text("line 320")).to_be_in_viewport()
 

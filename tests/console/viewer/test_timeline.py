@@ -93,7 +93,7 @@ def test_logs_stand_between_the_rows_of_an_object() -> None:
     output = log((102, "Handler failed"), (102, "KeyError: size"), (104, "Retrying"), omitted=7)
     lines = [request("get", "a", time=103), request("get", "other", time=103), wait("a", 5), output]
     waited, failure, read, retry = rows(lines, about="configmaps/default/a")
-    assert (waited["time"], remarks(waited)) == (101, {"Waited": "for it to exist", "Timed out after": "5.0 s"})
+    assert (waited["time"], remarks(waited)) == (101, {"Waited": "for it to exist", "Failed after": "5.0 s"})
     assert (failure["output"], retry["output"]) == ("Handler failed\nKeyError: size", "Retrying")
     assert (remarks(failure), remarks(retry)) == ({"Earlier lines that the trace lacks": "7"}, {})
     assert rows(lines, about="configmaps/default/a", logs="hidden") == [waited, read]

@@ -65,7 +65,7 @@ def change(
 def wait(name: str, seconds: float, **fields) -> dict:
     """Return the line of a wait for a ConfigMap that has timed out."""
     line = {"type": "wait", "kind": "ConfigMap", "resource": "configmaps", "namespace": "default", "name": name}
-    return line | {"message": "for it to exist", "seconds": seconds, "timedOut": True, "time": 101 + seconds} | fields
+    return line | {"message": "for it to exist", "seconds": seconds, "failed": True, "time": 101 + seconds} | fields
 
 
 def log(*entries: tuple[float, str], **fields) -> dict:

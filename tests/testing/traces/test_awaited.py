@@ -190,6 +190,45 @@ def test_list_shows_the_writes_of_its_objects_alone(trace: SectionBuilder) -> No
     ]
 
 
+def test_object_that_was_in_a_list_for_a_moment_is_shown(trace: SectionBuilder) -> None:
+    for time, app in ((0, "db"), (3, "web"), (3.1, "db"), (4, "other")):
+        trace.write(time, labels(app=app))
+    trace.poll(2, 5, **LIST)
+    assert 'default/a: metadata.labels.app: "web" -> "db" (update by operator)' in details(trace)
+
+
+def test_field_selector_names_the_field_that_is_not_set(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(2, 5, verb="list", name="", fieldSelector="spec.nodeName=n1")
+    assert details(trace) == ["No object in the trace was in the list at the end: a lacks spec.nodeName."]
+
+
+def test_delivery_is_not_denied_for_a_change_before_a_reset(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.add("note", 0.5, category="reset")
+    trace.poll(1, 5)
+    assert details(trace)[-1].endswith("The trace does not show whether a watch received the last change.")
+
+
+def test_creation_is_not_called_later_if_the_deletion_was_only_counted(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(1, 5, code=404)
+    trace.write(9, {}, repeats=5)
+    assert details(trace)[-1] == "The object was missing: the trace does not show what became of it."
+
+
+def test_edit_that_ends_a_wait_is_shown(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(1, 7.5)
+    trace.write(7.2, {"spec": {"lines": 3}}, "suite")
+    assert details(trace)[-1] == "afterwards: spec.lines = 3 (update by suite)"
+
+
+def test_watched_object_that_the_trace_lacks_is_not_called_missing(trace: SectionBuilder) -> None:
+    trace.add("delivery", 5, ended=True, seconds=4)
+    assert details(trace) == ["The trace does not have the object."]
+
+
 def test_dry_run_is_among_the_writes(trace: SectionBuilder) -> None:
     trace.request(2, "create", 201, "operator", dryRun=True)
     trace.poll(1, 5, code=404)

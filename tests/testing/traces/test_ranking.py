@@ -45,8 +45,24 @@ def test_timeout_and_then_a_test_are_preferred_to_an_operator(trace: SectionBuil
     assert waited_for(trace) == ["operator"]
     trace.poll(0, 5, name="test")
     assert waited_for(trace) == ["test"]
-    trace.add("wait", 6, name="timeout", seconds=0.5, timedOut=True)
+    trace.add("wait", 6, name="timeout", seconds=0.5, failed=True)
     assert waited_for(trace) == ["timeout"]
+    assert "Left out: other waits (2)." in trace.summary()
+    trace.poll(7, 11, name="later")
+    assert waited_for(trace) == ["later", "timeout"]
+
+
+def test_long_watch_does_not_displace_a_short_wait(trace: SectionBuilder) -> None:
+    trace.add("delivery", 60, name="configuration", ended=True, seconds=60)
+    trace.poll(1, 3)
+    assert waited_for(trace) == ["configuration", "a"]
+
+
+def test_fields_with_digits_are_no_values(trace: SectionBuilder) -> None:
+    for path in ("spec.s3Bucket", "spec.oauth2"):
+        trace.request(0, "patch", dropped=[path], revisions=[1])
+        trace.request(0, "patch", 422, message=f"{path}: Required value")
+    assert len(facts(trace)) == 4
 
 
 def test_object_of_the_wait_comes_first_and_then_its_time(trace: SectionBuilder) -> None:

@@ -514,7 +514,7 @@ def test_wait_shows_the_writes_that_had_no_effect(server: Server, http: httpx2.C
         server.wait_for("Kite", "a", "Ready", timeout=0)
     heading, headline, *details = printed(server)[:6]
     assert heading == "Waited for:"
-    assert re.fullmatch(r"Kite default/a: the test waited [\d.]+s for the condition Ready, and timed out", headline)
+    assert re.fullmatch(r"Kite default/a: the test waited [\d.]+s for the condition Ready, and failed", headline)
     assert details == [
         "created with spec.lines = 2 (create by crdkit-testing)",
         "changed nothing, since the patch was empty (patch by operator)",
@@ -583,3 +583,22 @@ def test_object_that_changes_once_a_second_is_not_idle(server: Server, http: htt
         is_over.set()
         operator.join()
     assert re.match(r"Kite default/a: the test waited .* for clients to stop writing", printed(server)[1])
+
+
+def test_loop_over_the_methods_of_the_server_is_a_wait(server: Server) -> None:
+    for _ in range(10):
+        server.list("Kite", labels="app=web")
+        time.sleep(0.1)
+    assert printed(server)[1].startswith("the list of kites.example.com in default with app=web: read 10 times")
+
+
+def test_wait_that_is_interrupted_is_recorded(server: Server) -> None:
+    server.apply(KITE)
+    with pytest.raises(ZeroDivisionError):
+        server.wait_for("Kite", "a", lambda _: 1 / 0)
+    assert printed(server)[1].endswith("for a predicate, and failed")
+
+
+def test_dry_run_in_the_body_of_a_deletion(server: Server, http: httpx2.Client) -> None:
+    http.request("DELETE", f"{KITES}/a", json={"dryRun": ["All"]})
+    assert " by operator (dry run): " in printed(server)[1]

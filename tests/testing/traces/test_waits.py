@@ -47,14 +47,35 @@ def test_reads_of_other_clients_and_selectors_are_other_waits(trace: SectionBuil
 
 def test_wait_ends_before_the_cleanup_that_follows_it(trace: SectionBuilder) -> None:
     trace.write(0, {})
-    trace.poll(0.5, 12)
+    trace.poll(0.5, 11)
     trace.write(10.2, None)
     assert found(trace) == [(0.5, 10)]
 
 
-def test_object_that_keeps_changing_has_one_wait(trace: SectionBuilder) -> None:
+def test_write_of_another_client_does_not_end_a_wait(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(0.5, 5)
+    trace.write(2.8, {"status": {"phase": "Wrong"}})
+    assert found(trace) == [(0.5, 5)]
+
+
+def test_own_edit_begins_another_wait(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(0.5, 15)
+    trace.write(4.2, {"spec": {"lines": 1}}, "suite")
+    assert found(trace) == [(4.5, 15), (0.5, 4)]
+
+
+def test_new_object_does_not_end_the_wait_for_a_list(trace: SectionBuilder) -> None:
+    trace.poll(0, 4, verb="list", name="", labelSelector="app=web")
+    trace.write(2.2, {}, "suite")
+    assert found(trace) == [(0, 4)]
+
+
+@pytest.mark.parametrize("manager", ["operator", "suite"])
+def test_object_that_keeps_changing_has_one_wait(trace: SectionBuilder, manager: str) -> None:
     for number in range(20):
-        trace.write(number * 1.1, {"status": {"time": number}})
+        trace.write(number * 1.1, {"status": {"time": number}}, manager)
     trace.poll(1, 21)
     assert found(trace) == [(1, 21)]
 
@@ -106,5 +127,5 @@ def test_leader_election_is_no_wait(trace: SectionBuilder) -> None:
 
 def test_wait_method_counts_however_short_if_it_timed_out(trace: SectionBuilder) -> None:
     trace.add("wait", 1, seconds=0.1)
-    trace.add("wait", 2, seconds=0.1, timedOut=True)
+    trace.add("wait", 2, seconds=0.1, failed=True)
     assert found(trace) == [(1.9, 2)]

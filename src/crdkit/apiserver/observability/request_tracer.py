@@ -23,8 +23,8 @@ class RequestTracer:
         self._trace = trace
 
     def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
-        """Add a request to the trace. A test's own GETs count only if they fail, and not while it is polling."""
-        if request.in_process and request.method == "GET" and (request.is_poll or response.code < 400):
+        """Add a request to the trace. The reads of a wait method are left out, since that records itself."""
+        if request.is_poll:
             return
         origin = _origin(request)
         authenticated = request.authenticated_user

@@ -175,7 +175,7 @@ def _wait_fields(wait: Wait) -> JsonObject:
         **wait.subject._asdict(),
         "message": wait.message,
         "seconds": round(wait.time - wait.start, 6),
-        "timedOut": wait.has_timed_out,
+        "failed": wait.has_failed,
     }
 
 

@@ -22,6 +22,7 @@ from crdkit.apiserver.registry.encoding import bodies
 from crdkit.apiserver.registry.limits import needs_thread
 from crdkit.apiserver.registry.options import flag, integer, validate_dry_run
 from crdkit.apiserver.registry.request import Query, Request
+from crdkit.apiserver.trace.decisions import note_dry_run
 
 FOREGROUND: Final = "Foreground"
 BACKGROUND: Final = "Background"
@@ -73,6 +74,8 @@ async def delete_options(request: Request, kube: KubeVersion) -> DeleteOptions:
         return DeleteOptions()
     if not kube.has(Feature.UNSAFE_DELETION):
         fields.pop(IGNORE_READ_ERRORS, None)
+    if fields.get("dryRun"):
+        note_dry_run()
     options = validated_delete_options(fields, kube)
     if options.is_unsafe and request.verb == "deletecollection":
         error = unsafe_option_error("is not allowed with DELETECOLLECTION, try again after removing the option")

@@ -55,6 +55,12 @@ def note_denial(denial: Denial) -> None:
         effects.denial = denial
 
 
+def note_dry_run() -> None:
+    """Record that the request is a dry run. A deletion can say so in its body."""
+    if effects := current_effects.get():
+        effects.is_dry_run = True
+
+
 def note_conflict(stored_revision: int) -> None:
     """Record that the request is rejected because it is based on another revision than the stored one."""
     if effects := current_effects.get():

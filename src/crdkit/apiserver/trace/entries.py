@@ -162,6 +162,11 @@ class RequestEntry(Entry):
         return self.status.get("message", "") if self.status else ""
 
     @property
+    def is_successful_read(self) -> bool:
+        """Whether the request is a get or a list that was not rejected."""
+        return self.code < 400 and self.info.verb in ("get", "list")
+
+    @property
     def name(self) -> str:
         """The name of the object, also for a create that the server has decoded."""
         return self.info.name or self.effects.name
@@ -205,7 +210,7 @@ class Wait(Entry):
     message: str
     start: float
     """When the wait began, in Unix seconds."""
-    has_timed_out: bool
+    has_failed: bool
 
 
 class Category(enum.StrEnum):

@@ -30,9 +30,9 @@ def size_of(entry: AnyEntry) -> int:
     if isinstance(entry, Note):
         return _ENTRY_BYTES + len(entry.message) + sum(map(len, entry.details))
     if isinstance(entry, Wait):
-        return _ENTRY_BYTES + len(entry.message)
+        return _ENTRY_BYTES + len(entry.message) + sum(map(len, entry.subject))
     if isinstance(entry, Delivery):
-        return _ENTRY_BYTES
+        return _ENTRY_BYTES + len(entry.watcher.user) + sum(map(len, entry.watcher.subject))
     effects = entry.effects
     texts = (entry.body, entry.content_type, entry.user, entry.agent, entry.audit_id, entry.info.name)
     # The segments of the path are kept a second time, as the group, namespace and so on.
@@ -152,7 +152,7 @@ def _series_key(entry: AnyEntry) -> Hashable:
     if isinstance(entry, Note):
         return entry.category, entry.message, entry.subject
     if isinstance(entry, Wait):
-        return entry.subject, entry.message, entry.has_timed_out
+        return entry.subject, entry.message, entry.has_failed
     if isinstance(entry, Delivery):
         return entry.watcher, entry.has_ended
     info = entry.info

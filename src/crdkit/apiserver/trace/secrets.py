@@ -171,14 +171,23 @@ class SecretValues:
     def __init__(self, tokens: Iterable[str] = ()) -> None:
         self._tokens = [token for token in tokens if len(token) >= MIN_LENGTH]
         self._key = os.urandom(32)
-        self.clear()
+        self._values: dict[str, bool] = {}
+        """The values, and whether each has been added since `mark`."""
+        self.has_recent_secret = False
+        """Whether a Secret has been added since `mark`, even if only with short values."""
+        self.forget_earlier()
 
-    def clear(self) -> None:
-        """Forget the values of Secrets."""
-        self._values: dict[str, None] = {}
-        self._size = 0
+    def mark(self) -> None:
+        """Let `forget_earlier` forget the values that are known now, unless they are added again."""
+        self._values = dict.fromkeys(self._values, False)
+        self.has_recent_secret = False
+
+    def forget_earlier(self) -> None:
+        """Forget the values of Secrets that have not been added since `mark`."""
+        self._values = {value: True for value, is_recent in self._values.items() if is_recent}
+        self._size = sum(len(value) + _VALUE_BYTES for value in self._values)
         self._older: list[_Finder] = []
-        self._newer: list[str] = []
+        self._newer = list(self._values)
         self._redactor: Redactor | None = None
 
     def redactor(self) -> Redactor:
@@ -194,12 +203,15 @@ class SecretValues:
 
     def add_secret(self, stored: bytes) -> None:
         """Remember the values of a Secret, given its JSON."""
+        self.has_recent_secret = True
         for value in _spellings(json.decode(stored)):
-            if value not in self._values:
+            if value in self._values:
+                self._values[value] = True
+            else:
                 self._add(value)
 
     def _add(self, value: str) -> None:
-        self._values[value] = None
+        self._values[value] = True
         self._size += len(value) + _VALUE_BYTES
         self._newer.append(value)
         self._redactor = None

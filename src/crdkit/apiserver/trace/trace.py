@@ -84,9 +84,11 @@ class Trace:
             self._add_secrets(cache)
             cache.subscribe(OBJECTS, self._on_event)
 
-    def begin_test(self) -> None:
-        """Mark the start of a test, which its fixtures may follow with a `checkpoint`."""
-        self._test_number = self.next_number
+    def begin_test(self, cache: Cache, first_number: int) -> None:
+        """Mark the entry with which a test begins. No `reset` forgets a Secret that exists during the test."""
+        self._test_number = first_number
+        self.secrets.mark()
+        self._add_secrets(cache)
         self._first_open = self.next_number
 
     def checkpoint(self) -> None:
@@ -104,8 +106,9 @@ class Trace:
         for kept in setup:
             self._keep(kept.entry)
         self._archive.omitted += omitted + sum(kept.repeats for kept in setup)
-        if not setup:  # Those entries may have the values of Secrets that no longer exist.
-            self.secrets.clear()
+        if self._test_number is None:  # Otherwise, the test's log and its error may have the values of earlier Secrets.
+            self.secrets.mark()
+        self.secrets.forget_earlier()
         self._add_secrets(cache)
         self.add(Note(Category.RESET, "the server was reset"))
 
@@ -148,7 +151,9 @@ class Trace:
         if origin is Origin.STRANGER:
             self._archive.add(entry)
             return
-        window = self._others if origin is Origin.SERVER else self._requests
+        # A test that polls with the methods of its server must not make `requests` incomplete either.
+        is_own_read = origin is Origin.TEST and isinstance(entry, RequestEntry) and entry.is_successful_read
+        window = self._others if origin is Origin.SERVER or is_own_read else self._requests
         for removed in window.add(entry):
             if isinstance(removed, Change):
                 self._unclaimed.pop(removed.event.revision, None)

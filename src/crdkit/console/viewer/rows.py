@@ -166,7 +166,7 @@ def _remarks(row: Row) -> list[Remark]:
         label = "Owner UIDs" if line.category == Category.NO_OWNER else "Details"
         remarks.append(Remark(label, "\n".join(line.details)))
     elif isinstance(line, Wait):
-        outcome, tone = ("Timed out after", "error") if line.timed_out else ("Ended after", "neutral")
+        outcome, tone = ("Failed after", "error") if line.failed else ("Ended after", "neutral")
         remarks += [Remark("Waited", line.message), Remark(outcome, f"{line.seconds:.1f} s", tone)]
     elif isinstance(line, LogEntry) and line.omitted:
         remarks.append(Remark("Earlier lines that the trace lacks", f"{line.omitted:,}"))

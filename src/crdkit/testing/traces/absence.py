@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from difflib import SequenceMatcher
-from typing import Final
+from typing import Final, NamedTuple
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.selectors import field_selectors, label_selectors
 from crdkit.apimachinery.meta.selectors.label_selectors import SelectorError
 from crdkit.apimachinery.meta.types import JsonObject
@@ -19,6 +20,8 @@ _MAX_CANDIDATES: Final = 500
 """How many of the latest objects of a resource are compared with a name."""
 _MIN_SIMILARITY: Final = 0.6
 _MAX_NAME_LENGTH: Final = 253
+_ZERO_VALUES: Final = ["", "false", "0"]
+"""What a field selector sees in place of a field that is not set."""
 
 
 def describe_deletion(deletion: Change) -> str:
@@ -34,8 +37,9 @@ def explain_missing(line: Line, time: float, index: Index) -> str:
     earlier = index.last_change(object_id, time)
     later = index.next_change(object_id, time)
     is_complete = index.has_all_changes(object_id)
-    if earlier and earlier.operation == "create":  # The response was already on its way.
-        earlier, later = None, earlier
+    if earlier and earlier.operation == "create" and index.has_all_changes(object_id, earlier.time):
+        later = earlier  # The response was already on its way.
+        earlier = None
     clauses = []
     if earlier and earlier.operation == "delete":
         clauses.append(f"it was {describe_deletion(earlier)} at {clock(earlier.time)}")
@@ -67,6 +71,13 @@ def path_of(object_id: ObjectId, namespace: str) -> str:
     return object_id.name if object_id.namespace in ("", namespace) else f"{object_id.namespace}/{object_id.name}"
 
 
+class Mismatch(NamedTuple):
+    """What keeps an object out of a list. It ``is_close`` unless the object just lacks a label or a field."""
+
+    text: str
+    is_close: bool = True
+
+
 class Selection:
     """The namespace and the selectors of a list. If a selector cannot be parsed, the selection ``is_known`` no more."""
 
@@ -83,25 +94,35 @@ class Selection:
             except SelectorError:  # The server has rejected it too, or a part of it is hidden.
                 self.is_known = False
 
-    def mismatches(self, object_id: ObjectId, obj: JsonObject) -> Iterator[str]:
+    def may_match(self, encoded: bytes) -> bool:
+        """Return whether the JSON of an object has the labels that need one value. This is quicker than decoding it."""
+        exact = (item for item in self._labels.requirements if item.operator in ("=", "=="))
+        return all(f'"{item.key}":"{value}"'.encode() in encoded for item in exact for value in item.values)
+
+    def mismatches(self, object_id: ObjectId, obj: JsonObject) -> Iterator[Mismatch]:
         """Yield each thing about an object that keeps it out of the list, such as ``has the label app=db``."""
         if self._namespace not in ("", object_id.namespace):
-            yield "is in another namespace"
+            yield Mismatch("is in another namespace")
         if self._name not in ("", object_id.name):
-            yield "has another name"
+            yield Mismatch("has another name")
         labels: Mapping[str, str] = {key: str(value) for key, value in mapping_at(obj, "metadata", "labels").items()}
         for requirement in self._labels.requirements:
             key = requirement.key
             if requirement.matches(labels):
                 continue
             if key in labels:
-                yield f"has the label {key}={labels[key]}"
+                yield Mismatch(f"has the label {key}={labels[key]}")
             elif others := [f"{other}={value}" for other, value in labels.items() if value in requirement.values]:
-                yield f"lacks the label {key}, but has {others[0]}"
+                yield Mismatch(f"lacks the label {key}, but has {others[0]}")
             else:
-                yield f"lacks the label {key}"
+                yield Mismatch(f"lacks the label {key}", is_close=False)
         for term in self._fields.terms:
             value = value_at(obj, *term.field.split("."))
-            # A field that the object lacks may be one that only selectors have, such as the source of an Event.
-            if isinstance(value, str) and (value == term.value) is not term.equal:
-                yield f"has {term.field}={value}"
+            if value is None and "." not in term.field:  # Only selectors have the source of an Event.
+                continue
+            texts = (
+                _ZERO_VALUES if value is None else [value if isinstance(value, str) else json.encode(value).decode()]
+            )
+            if (term.value in texts) is not term.equal:
+                text = f"lacks {term.field}" if value is None else f"has {term.field}={texts[0]}"
+                yield Mismatch(text, is_close=value is not None)

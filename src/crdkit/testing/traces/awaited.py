@@ -14,7 +14,6 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
-from crdkit.apiserver.trace.entries import Origin
 from crdkit.testing.traces import absence, fields
 from crdkit.testing.traces.absence import Selection, path_of
 from crdkit.testing.traces.facts import (
@@ -28,10 +27,11 @@ from crdkit.testing.traces.facts import (
     object_name,
     program_of,
     times,
+    without_values,
 )
 from crdkit.testing.traces.index import TIME, WRITE_VERBS, Index, changes_nothing
 from crdkit.testing.traces.reading import Change, Delivery, Line, ObjectId, Request, Wait
-from crdkit.testing.traces.waits import Period
+from crdkit.testing.traces.waits import Period, is_edit_by
 
 _WRITES_OF_FIRST: Final = 5
 _WRITES_OF_OTHERS: Final = 2
@@ -80,6 +80,9 @@ def describe(period: Period, *, is_first: bool) -> Awaited:
         details += _about_silence(period, object_ids)
     if not target.name and selection.is_known:
         details += _about_near_matches(period, selection, is_empty=not states)
+    if period.next_change:
+        subject = "afterwards" if is_single else f"afterwards, {object_name(period.next_change)}"
+        details.append(_describe_write(_Write(period.next_change, [period.next_change]), subject))
     kind = index.name_of(target).kind
     names = {index.name_of(target), *(Name(kind, key.namespace, key.name) for key in object_ids)}
     owners = {owner for state in states for owner in _owners(state)}
@@ -105,13 +108,11 @@ def _headline(period: Period) -> str:
         subject += _selectors(target)
     prefix = f"{clock(period.start)} {subject}:" if subject else clock(period.start)
     if isinstance(target, Wait):
-        outcome = "timed out" if target.timed_out else "succeeded"
+        outcome = "failed" if target.failed else "succeeded"
         return f"{prefix} the test waited {period.seconds:.1f}s {target.message}, and {outcome}"
     if isinstance(target, Delivery):
         return f"{prefix} watched for {period.seconds:.1f}s by {program_of(target)}"
     text = f"{prefix} read {period.reads:,} times in {period.seconds:.1f}s by {program_of(target)}"
-    if period.next_change:
-        text += f", until the next {period.next_change.operation} by {program_of(period.next_change)}"
     return f"{text}; the last read got {target.code}" if target.code >= 400 else text
 
 
@@ -121,7 +122,7 @@ def _selectors(request: Request) -> str:
 
 
 def _objects(period: Period, selection: Selection) -> list[ObjectId]:
-    """Return the object of a wait, or those that were in its list at its start or end, or have just left it."""
+    """Return the object of a wait, or those that were in its list during it or just before."""
     index = period.source
     target = period.target
     if target.name and (target.namespace or not isinstance(target, Wait | Delivery)):
@@ -130,25 +131,35 @@ def _objects(period: Period, selection: Selection) -> list[ObjectId]:
     for object_id in index.objects_of(target) if selection.is_known else ():
         if target.namespace not in ("", object_id.namespace) or target.name not in ("", object_id.name):
             continue
-        last = index.last_change(object_id, period.end)
-        states = [index.state(object_id, period.end), index.state(object_id, period.start)]
-        if last and last.time >= period.start - 1:  # It may have left the list just before the test began to read.
-            states.append(last.previous)
-        if any(state and not any(selection.mismatches(object_id, state)) for state in states):
+        if any(
+            state and not any(selection.mismatches(object_id, state)) for state in _states(object_id, period, selection)
+        ):
             found.append(object_id)
     return found or ([target.object_id] if target.name else [])
+
+
+def _states(object_id: ObjectId, period: Period, selection: Selection) -> Iterator[JsonObject]:
+    """Yield each state of an object during a wait. It may have left a list just before the test began to read."""
+    yield period.source.state(object_id, period.end)
+    for change in period.source.histories.get(object_id, ()):
+        if period.start - 1 <= change.time <= period.end and selection.may_match(change.previous_json):
+            yield change.previous
 
 
 def _requests(period: Period, object_ids: Sequence[ObjectId]) -> list[Request]:
     """Return the writes to some objects up to the end of a wait that stored nothing, such as the rejected ones."""
     target = period.target
     wanted = set(object_ids)
+    collection = target.object_id._replace(name="")
     if not target.name or not period.source.state(target.object_id, period.start):
-        # The authorizer rejects a create before its name is read.
-        wanted.add(target.object_id._replace(name=""))
+        wanted.add(collection)  # The authorizer rejects a create before its name is read.
     writes = (line for line in period.source.requests if line.verb in WRITE_VERBS and line.time <= period.end)
     futile = (line for line in writes if line.code >= 400 or line.dry_run or changes_nothing(line))
-    return [line for line in futile if line.object_id in wanted]
+    return [
+        line
+        for line in futile
+        if line.object_id in wanted or (line.verb == "deletecollection" and line.object_id == collection)
+    ]
 
 
 def _last_writes(period: Period, object_ids: Sequence[ObjectId], count: int) -> list[_Write]:
@@ -174,7 +185,8 @@ def _last_writes(period: Period, object_ids: Sequence[ObjectId], count: int) -> 
 
 
 def _outcome(request: Request) -> Hashable:
-    return program_of(request), action_of(request), request.code, request.dry_run, request.fault
+    message = without_values(request.message, request.name)
+    return program_of(request), action_of(request), request.code, request.dry_run, request.fault, message
 
 
 def _likeness(change: Change, index: Index) -> Hashable:
@@ -192,7 +204,7 @@ def _describe_write(write: _Write, subject: str) -> str:
     action = action_of(line) or "write"
     repeats = ""
     if isinstance(line, Request):
-        action += "" if line.name else " with an unknown name"
+        action += " with an unknown name" if line.verb == "create" and not line.name else ""
         repeats = times(write.lines)
     tail = f" ({action} by {program_of(line)}{repeats})"
     return f"{clock(line.time)} {head}{_effect(line, TEXT_LENGTH - len(head) - len(tail))}{tail}"
@@ -222,8 +234,12 @@ def _about_missing_object(period: Period) -> Iterator[str]:
     """Yield who deleted the object of a wait, or else that nobody created it and which objects resemble it."""
     index = period.source
     target = period.target
-    yield f"The object was missing: {absence.explain_missing(target, period.end, index)}."
     was_deleted = index.last_change(target.object_id, period.end) is not None
+    misses = (line for line in index.requests if line.is_for_missing_object and line.time <= period.end)
+    if was_deleted or any(line.object_id == target.object_id for line in misses):
+        yield f"The object was missing: {absence.explain_missing(target, period.end, index)}."
+    else:  # It may be one that every server starts with, or one of an extension API server.
+        yield "The trace does not have the object."
     if not was_deleted and (similar := absence.similar_objects(target, period.end, index)):
         yield f"These differ only in name or namespace: {similar}."
 
@@ -231,17 +247,16 @@ def _about_missing_object(period: Period) -> Iterator[str]:
 def _trigger(period: Period, names: set[Name], owners: set[Name]) -> Change | None:
     """Return the waiting client's last edit of a custom resource, or else that of an owner, if it is another object.
 
-    A test edits a custom resource, and then waits for what the operator makes of it.
+    A test edits a custom resource, and then waits for what the operator makes of it. It may already have been
+    reading that object for an earlier step, so the edit can be inside the wait.
     """
     index = period.source
     target = period.target
-    earlier = index.changes[: bisect_right(index.changes, period.start, key=TIME)]
+    earlier = index.changes[: bisect_right(index.changes, max(period.start, period.end - 1), key=TIME)]
     edits = [change for change in earlier if _is_edit(change)]
-    custom = [change for change in edits if change.group not in index.builtin_groups]
-    if isinstance(target, Wait):
-        found = [change for change in custom if change.origin == Origin.TEST]
-    else:
-        found = [change for change in custom if (change.user, change.manager) == (target.user, target.client)]
+    found = [change for change in edits if change.group not in index.builtin_groups and is_edit_by(change, target)]
+    # KUTTL and Chainsaw run several tests at once, each in its own namespace.
+    found = [change for change in found if change.namespace in ("", target.namespace)] or found
     found = found or [change for change in edits if index.name_of(change) in owners]
     return found[-1] if found and index.name_of(found[-1]) not in names else None
 
@@ -251,11 +266,12 @@ def _is_edit(change: Change) -> bool:
 
 
 def _about_trigger(trigger: Change, period: Period) -> Iterator[str]:
-    """Yield a change before a wait, and the last one of the same object, or else which watches received it."""
+    """Yield an edit of another object, and the last one of the same object, or else which watches received it."""
     index = period.source
     name = index.name_of(trigger)
     subject = f"{name.kind} {path_of(trigger.object_id, period.target.namespace)}"
-    yield _describe_write(_Write(trigger, [trigger]), f"before the wait, {subject}")
+    moment = "before the wait" if trigger.time <= period.start else "meanwhile"
+    yield _describe_write(_Write(trigger, [trigger]), f"{moment}, {subject}")
     last = index.last_change(trigger.object_id, period.end)
     if last and last is not trigger:
         yield _describe_write(_Write(last, [last]), f"last change of {subject}")
@@ -264,26 +280,29 @@ def _about_trigger(trigger: Change, period: Period) -> Iterator[str]:
 
 
 def _about_near_matches(period: Period, selection: Selection, *, is_empty: bool) -> Iterator[str]:
-    """Yield the objects that one thing has kept out of a list. Other namespaces count only if the list is empty."""
+    """Yield the objects that one thing has kept out of a list. Unless that is empty, only the closest count."""
     index = period.source
     namespace = period.target.namespace
-    nearby = []
+    closest = []
     elsewhere = []
+    unlabeled = []
     for object_id in reversed(index.objects_of(period.target)):
         state = index.state(object_id, period.end)
         mismatches = list(selection.mismatches(object_id, state))
         if not state or len(mismatches) != 1:
             continue
-        text = f"{path_of(object_id, namespace)} {mismatches[0]}"
-        if namespace in ("", object_id.namespace):
-            nearby.append(text)
-        else:
+        text = f"{path_of(object_id, namespace)} {mismatches[0].text}"
+        if namespace not in ("", object_id.namespace):
             elsewhere.append(text)
+        elif mismatches[0].is_close:
+            closest.append(text)
+        elif object_id in index.histories:
+            unlabeled.append(text)
     if is_empty:
-        others = listed(nearby + elsewhere)
+        others = listed(closest + elsewhere + unlabeled)
         yield f"No object in the trace was in the list at the end{f': {others}' if others else ''}."
-    elif nearby:
-        yield f"Not in the list: {listed(nearby)}."
+    elif closest:
+        yield f"Not in the list: {listed(closest)}."
 
 
 def _about_silence(period: Period, object_ids: Sequence[ObjectId]) -> Iterator[str]:
@@ -307,7 +326,8 @@ def _describe_delivery(change: Change, index: Index, noun: str) -> str:
     deliveries = [line for line in index.section.deliveries if line.object_id[:2] == change.object_id[:2]]
     if receivers := [_watcher(line) for line in deliveries if change.revision in line.revisions]:
         return f"{noun.capitalize()} reached a watch of {listed(receivers)}."
-    if index.section.omitted or not index.section.is_complete or any(line.repeats for line in deliveries):
+    is_complete = index.section.is_complete and not index.section.omitted and change.time > index.reset_time
+    if not is_complete or any(line.repeats for line in deliveries):
         return f"The trace does not show whether a watch received {noun}."
     watches = [line for line in index.requests if line.verb == "watch" and line.object_id[:2] == change.object_id[:2]]
     # A watch of this one object that begins later is that of the wait itself.

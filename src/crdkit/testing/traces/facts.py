@@ -8,7 +8,7 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from crdkit.testing.traces.reading import Line, Request
+from crdkit.testing.traces.reading import MAX_SECONDS, Line, Request
 
 SERVICE_ACCOUNT: Final = "system:serviceaccount:"
 LINE_LENGTH: Final = 200
@@ -16,8 +16,8 @@ LINE_LENGTH: Final = 200
 TEXT_LENGTH: Final = LINE_LENGTH - len("    12:00:00.000 ")
 """The room in a line after its indentation and its time."""
 _MAX_NAMES: Final = 3
-_VALUE: Final = re.compile(r"(?<!\w)'[^']*+'|(?<![\w.:+-])[a-zA-Z_.:+-]*+\d[\w.:+-]*+")
-"""Matches a text in single quotes, and a word with a digit, such as a time, an address or a generated name."""
+_VALUE: Final = re.compile(r"(?<!\w)'[^']*+'|(?<![\w.:+-])(?:\d|[a-z]*+-[a-z-]*+\d|[a-f0]{7})[\w.:+-]*+")
+"""Matches a text in single quotes, a number, a time, a hash, and a name such as ``web-x0``, but no field's path."""
 _DIGITS_TO_ZERO: Final = str.maketrans("123456789", "0" * 9)
 
 
@@ -80,7 +80,7 @@ def _words(text: str) -> str:
 
 def clock(seconds: float) -> str:
     """Return a Unix time as the local time of day, as test frameworks and operators log it: ``14:05:09.250``."""
-    whole, milliseconds = divmod(round(max(seconds, 0) * 1000), 1000)
+    whole, milliseconds = divmod(round(min(max(seconds, 0), MAX_SECONDS) * 1000), 1000)
     return f"{time.strftime('%H:%M:%S', time.localtime(whole))}.{milliseconds:03}"
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from operator import attrgetter
@@ -18,7 +19,7 @@ from crdkit.testing.traces import fields
 from crdkit.testing.traces.facts import Name
 from crdkit.testing.traces.reading import Change, Line, Note, ObjectId, Request, Section
 
-WRITE_VERBS: Final = ("create", "update", "patch", "delete")
+WRITE_VERBS: Final = ("create", "update", "patch", "delete", "deletecollection")
 PERIODIC: Final = ("leases", "events")
 """The resources that correct clients read and write again and again."""
 TIME: Final = attrgetter("time")
@@ -130,13 +131,29 @@ class Index:
         return {(request.group, request.resource) for request in writes if not request.manager}
 
     @cached_property
+    def reset_time(self) -> float:
+        """The time of the last reset of the server, which has discarded some earlier entries, or else 0."""
+        return max((note.time for note in self.notes if note.category == Category.RESET), default=0)
+
+    @property
     def beginning(self) -> str:
         """The words for the moment before which the section says nothing about what did not happen."""
-        was_reset = any(note.category == Category.RESET for note in self.notes)
-        return "since the server was reset" if was_reset else "since the trace began"
+        if any(note.category == Category.RESET for note in self.notes):
+            return "since the server was reset"
+        return "since the test began" if self.section.begins_later else "since the trace began"
+
+    @cached_property
+    def deletions(self) -> dict[tuple[str, str, str], list[Change]]:
+        """The deletions by group, resource and namespace. Each is also listed under the empty namespace."""
+        result = defaultdict(list)
+        for change in self.changes:
+            if change.operation == "delete":
+                for namespace in {change.namespace, ""}:
+                    result[*change.object_id[:2], namespace].append(change)
+        return dict(result)
 
 
 def changes_nothing(request: Request) -> bool:
     """Return whether a request is a write that this server has accepted, and that has left its object as it was."""
-    is_write = request.verb in ("update", "patch", "delete") and bool(request.manager)
+    is_write = request.verb in WRITE_VERBS and request.verb != "create" and bool(request.manager)
     return is_write and request.code < 400 and not request.revisions and not request.dry_run

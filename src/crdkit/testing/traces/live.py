@@ -13,7 +13,7 @@ from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.storage.types import Entry
-from crdkit.apiserver.trace.entries import AnyEntry, Category, Change, Note, RequestEntry, Subject, Wait
+from crdkit.apiserver.trace.entries import AnyEntry, Category, Change, Delivery, Note, RequestEntry, Subject, Wait
 from crdkit.apiserver.trace.secrets import Redactor
 from crdkit.apiserver.trace.trace import Excerpt
 from crdkit.testing.traces import reading, summary
@@ -71,8 +71,8 @@ class LiveSection:
         self._server = server
         self._trace = server.trace
         self._simulation = simulation
-        self._description = settings.describe_section(title)
-        self._first_number = self._trace.next_number if first_number is None else first_number
+        self._description = settings.describe_section(title) | {"beginsLater": first_number is None}
+        self.first_number = self._trace.next_number if first_number is None else first_number
         self._closing_messages: set[str] = set()
 
     async def capture(
@@ -88,7 +88,8 @@ class LiveSection:
         stored = self._stored() if has_failed else []
         description = self._description | {"failed": has_failed}
         if failure:
-            description["failure"] = _failure_text(failure, redactor, has_secrets=_has_secrets(excerpt, stored))
+            has_secrets = self._trace.secrets.has_recent_secret or _has_request_for_secret(excerpt)
+            description["failure"] = _failure_text(failure, redactor, has_secrets=has_secrets)
 
         def encode() -> Capture:
             logs = {name: _read_log(pieces, redactor) for name, pieces in outputs.items()}
@@ -127,7 +128,7 @@ class LiveSection:
                 if note.message not in self._closing_messages:
                     self._closing_messages.add(note.message)
                     self._trace.add(note)
-        return self._trace.excerpt(self._first_number)
+        return self._trace.excerpt(self.first_number)
 
     def _stored(self) -> _Stored:
         """Return the stored objects of each resource that is in use."""
@@ -152,6 +153,8 @@ def _unchanged(stored: _Stored, excerpt: Excerpt) -> Iterator[tuple[Entry, Subje
             resources.add((entry.info.group, entry.info.resource))
         elif isinstance(entry, Wait):
             resources.add((entry.subject.group, entry.subject.resource))
+        elif isinstance(entry, Delivery):
+            resources.add((entry.watcher.subject.group, entry.watcher.subject.resource))
     found = [
         (item, info)
         for info, items in stored
@@ -167,11 +170,9 @@ def _unchanged(stored: _Stored, excerpt: Excerpt) -> Iterator[tuple[Entry, Subje
         yield item, Subject(info.kind, *info.split_key(item.key), info.group, info.plural)
 
 
-def _has_secrets(excerpt: Excerpt, stored: _Stored) -> bool:
-    """Return whether a Secret exists, or whether an excerpt has a request for one."""
+def _has_request_for_secret(excerpt: Excerpt) -> bool:
     requests = (kept.entry for kept in excerpt.entries if isinstance(kept.entry, RequestEntry))
-    exists = any(items for info, items in stored if info.prefix == SECRET.prefix)
-    return exists or any(request.info.resource == SECRET.plural for request in requests)
+    return any(request.info.resource == SECRET.plural for request in requests)
 
 
 def _failure_text(failure: Failure, redactor: Redactor, *, has_secrets: bool) -> str:

@@ -21,7 +21,7 @@ from crdkit.apiserver.trace.entries import Origin
 T = TypeVar("T")
 
 _MAX_LINE_BYTES: Final = 32 * 1024 * 1024
-_MAX_SECONDS: Final = 2**34
+MAX_SECONDS: Final = 2**34
 """A bound on times, so that each can be shown as a date."""
 _SERVER_ORIGINS: Final = ("", Origin.SERVER)
 _MAGIC: Final = b'{"format":"%s"' % FORMAT.encode()
@@ -161,7 +161,7 @@ class Wait(Line):
 
     seconds: float = 0.0
     message: str = ""
-    timed_out: bool = False
+    failed: bool = False
 
 
 @record(frozen=False, eq=False, kw_only=True)
@@ -184,6 +184,7 @@ class Section:
     kube_version: str = ""
     controllers: bool = False
     simulate: bool = False
+    begins_later: bool = False
     failed: bool = False
     failure: str = ""
     """The place, the statement and the error with which the test has failed, on several lines."""
@@ -335,7 +336,7 @@ def _loads(line: bytes) -> Json:
 def _checked_time(value: Json) -> float:
     if type(value) not in _JSON_TYPES["float"]:
         raise InvalidTrace("time has the wrong type")
-    if not 0 <= value < _MAX_SECONDS:
+    if not 0 <= value < MAX_SECONDS:
         raise InvalidTrace("time is out of range")
     return float(value)
 

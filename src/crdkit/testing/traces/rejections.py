@@ -81,7 +81,7 @@ def _is_routine(request: Request, index: Index) -> bool:
     if request.is_by_server and request.code in (404, 409):  # Our controllers react to a concurrent change.
         return True
     if request.is_for_missing_object:  # A client looks for an object before it creates it, and until it is gone.
-        return request.object_id in index.histories
+        return request.verb in ("get", "delete") and request.object_id in index.histories
     return (request.code == 404 and not request.resource) or "NamespaceTerminating" in request.causes
 
 

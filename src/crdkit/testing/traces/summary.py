@@ -64,7 +64,7 @@ _DOUBTS: Final[Mapping[str, str]] = {
 _WAITS: Final = "Waited for"
 _FACTS: Final = "Facts"
 _NOT_SIMULATED: Final = "Not simulated"
-_NOTHING: Final = "The trace has no long wait, rejected request or dropped field."
+_NOTHING: Final = "The trace has no rejected request or dropped field, and no wait was recognized."
 
 
 class Topic(NamedTuple):
@@ -96,13 +96,14 @@ def summarize(sections: Sequence[Section]) -> Summary:
     """Return all facts about some sections. Similar ones share a line, also across sections."""
     with paused_garbage_collection():
         indexes = list(map(Index, sections))
-        periods = _longest([period for index in indexes for period in waits.periods(index)])
+        all_periods = [period for index in indexes for period in waits.periods(index)]
+        periods = _longest(all_periods)
         described = [awaited.describe(period, is_first=period is periods[0]) for period in periods]
         names = {name for wait in described for name in wait.names}
         findings = [finding for index in indexes for find in _FINDERS for finding in find(index)]
         findings = [finding for finding in findings if not any(_is_read_of(period, finding) for period in periods)]
         topics = [Topic(_WAITS, [wait.fact for wait in described], len(described)), *_ranked(findings, periods, names)]
-    omissions = []
+    omissions = [f"other waits ({len(all_periods) - len(periods):,})"] if len(all_periods) > len(periods) else []
     if omitted := sum(section.omitted for section in sections):
         omissions.append(f"{omitted:,} old entries that no longer fitted into the trace")
     if not all(section.is_complete for section in sections):
@@ -111,20 +112,21 @@ def summarize(sections: Sequence[Section]) -> Summary:
 
 
 def _longest(periods: Sequence[Period]) -> list[Period]:
-    """Return the longest waits for different targets. Those that timed out are preferred, and then those of tests."""
-    timeouts = [period for period in periods if period.has_timed_out]
-    candidates = timeouts or [period for period in periods if not period.is_by_service_account] or periods
-    ordered = sorted(candidates, key=lambda period: -period.seconds)
+    """Return the longest waits for different targets, preferring those that are known to have failed."""
+    last_failure = max((period.end for period in periods if period.has_failed), default=0)
+    later = [period for period in periods if period.has_failed or period.end > last_failure]
+    candidates = [period for period in later if not period.is_by_service_account] or later
+    ordered = sorted(candidates, key=lambda period: (not period.has_failed, -period.seconds))
     distinct = [same[0] for same in grouped(ordered, lambda period: period.target.object_id).values()]
-    if timeouts or not distinct:
-        return distinct[:_MAX_WAITS]
-    longest, *others = distinct
-    # A shorter wait whose client saw a change has probably succeeded.
-    minimum = longest.seconds * _MIN_SHARE_OF_LONGEST
-    others = [period for period in others if period.seconds >= minimum and not period.next_change]
+    if not distinct:
+        return []
+    first, *others = distinct
+    # An operator can watch its configuration for the whole run. A wait that saw a change has probably succeeded.
+    minimum = max((period.seconds for period in distinct if period.reads), default=0) * _MIN_SHARE_OF_LONGEST
+    others = [period for period in others if period.has_failed or (period.seconds >= minimum and not period.saw_change)]
     # KUTTL reads all objects of an assertion for the same time, although one of them is missing.
-    others.sort(key=lambda period: not period.has_failed_read)
-    return [longest, *sorted(others[: _MAX_WAITS - 1], key=lambda period: -period.seconds)]
+    others.sort(key=lambda period: (not period.has_failed, not period.has_failed_read))
+    return sorted([first, *others[: _MAX_WAITS - 1]], key=lambda period: -period.seconds)
 
 
 def _is_read_of(period: Period, finding: Finding) -> bool:

@@ -28,8 +28,8 @@ _NAMESPACE_SECONDS: Final = 8.0
 _MAX_PAUSE_SECONDS: Final = 2.0
 """A longer pause between two reads ends a wait, unless the client always reads at that interval."""
 _INTERVAL_TOLERANCE: Final = 0.2
-_MIN_UNCHANGED_SHARE: Final = 0.2
-"""If an object is never left alone for this share of the time in which it is read, all of that time is one wait."""
+_MIN_SHARE_OF_RUN: Final = 0.2
+"""If no edit is followed by this share of the reads, the edits are a loop and not the steps of a test."""
 
 
 class Period(NamedTuple):
@@ -41,7 +41,9 @@ class Period(NamedTuple):
     end: float
     reads: int = 0
     next_change: Change | None = None
-    """The change that has ended the period, if the client went on reading."""
+    """The edit or the deletion that has ended the period, if the client went on reading."""
+    saw_change: bool = False
+    """Whether the client stopped reading when it saw a change, or went on until the ``next_change``."""
 
     @property
     def seconds(self) -> float:
@@ -49,9 +51,9 @@ class Period(NamedTuple):
         return self.end - self.start
 
     @property
-    def has_timed_out(self) -> bool:
+    def has_failed(self) -> bool:
         """Whether this is a call of a wait method that has failed."""
-        return isinstance(self.target, Wait) and self.target.timed_out
+        return isinstance(self.target, Wait) and self.target.failed
 
     @property
     def has_failed_read(self) -> bool:
@@ -76,7 +78,7 @@ def periods(index: Index) -> Iterator[Period]:
     lines: list[Wait | Delivery] = [*section.waits, *watches]
     for line in lines:
         period = Period(index, line, line.time - line.seconds, line.time)
-        if period.has_timed_out or period.seconds >= _MIN_SECONDS:
+        if period.has_failed or period.seconds >= _MIN_SECONDS:
             yield period
     reads = filter(_is_read, index.requests)
     for series in grouped(reads, _reader_and_target).values():
@@ -96,7 +98,7 @@ def _reader_and_target(request: Request) -> tuple[str, ...]:
 
 
 def _is_long(reads: Sequence[Request]) -> bool:
-    return reads[-1].time - reads[0].time >= _MIN_SECONDS and _count(reads) >= _MIN_READS
+    return _duration(reads) >= _MIN_SECONDS and _count(reads) >= _MIN_READS
 
 
 def _count(reads: Sequence[Request]) -> int:
@@ -118,25 +120,48 @@ def _runs(reads: Sequence[Request]) -> Iterator[Sequence[Request]]:
 
 
 def _periods_in(run: Sequence[Request], index: Index) -> Iterator[Period]:
-    """Yield the longest part of a run of reads in which its target did not change, or all of it if that keeps changing.
+    """Yield the waits in a run of reads. A deletion ends one, and so does an edit by the reader itself.
 
     The run can go on after a timeout, when the test cleans up or the next one begins. Their writes explain nothing.
     """
-    changes = _changes_of(run[0], index)
-    parts = grouped(run, lambda read: bisect_right(changes, read.time, key=TIME))
-    position, part = max(parts.items(), key=lambda item: item[1][-1].time - item[1][0].time)
-    seconds = part[-1].time - part[0].time
-    if seconds < (run[-1].time - run[0].time) * _MIN_UNCHANGED_SHARE or not _is_long(part):
-        # Many tests that each create and delete an object of one name are not one wait.
-        deletions = [change for change in changes if change.operation == "delete" and run[0].name]
-        lives = grouped(run, lambda read: bisect_right(deletions, read.time, key=TIME)).values()
-        for reads in lives:
-            if _is_long(reads) and reads[-1].time - reads[0].time >= _MIN_SECONDS_UNTIL_CHANGE:
-                yield Period(index, reads[-1], reads[0].time, reads[-1].time, _count(reads))
-    elif part[-1] is run[-1]:
-        yield Period(index, part[-1], part[0].time, part[-1].time, _count(part))
-    elif seconds >= _MIN_SECONDS_UNTIL_CHANGE:
-        yield Period(index, part[-1], part[0].time, part[-1].time, _count(part), changes[position])
+    read = run[0]
+    history = index.histories.get(read.object_id, []) if read.name else index.deletions.get(read.object_id[:3], [])
+    during = history[bisect_right(history, read.time, key=TIME) : bisect_right(history, run[-1].time, key=TIME)]
+    ends = [change for change in during if change.operation == "delete" or is_edit_by(change, read)]
+    parts = _split(run, ends)
+    if max(map(_duration, parts.values())) < _duration(run) * _MIN_SHARE_OF_RUN:
+        # Under envtest, an operator that fights over an object has the name of the test.
+        ends = [change for change in ends if change.operation == "delete" and read.name]
+        parts = _split(run, ends)
+    for position, reads in parts.items():
+        next_change = ends[position] if position < len(ends) else None
+        saw_change = next_change is not None or _ends_with_change(reads, during)
+        if _is_long(reads) and (not saw_change or _duration(reads) >= _MIN_SECONDS_UNTIL_CHANGE):
+            yield Period(index, reads[-1], reads[0].time, reads[-1].time, _count(reads), next_change, saw_change)
+
+
+def is_edit_by(change: Change, client: Request | Delivery | Wait) -> bool:
+    """Return whether a change is a write by the client of another line, other than one of the status."""
+    if change.subresource == "status":
+        return False
+    if isinstance(client, Wait) or client.origin == Origin.TEST:
+        return change.origin == Origin.TEST
+    return (change.user, change.manager) == (client.user, client.client)
+
+
+def _split(run: Sequence[Request], changes: Sequence[Change]) -> dict[int, list[Request]]:
+    """Group some reads by the number of changes before them."""
+    return grouped(run, lambda read: bisect_right(changes, read.time, key=TIME)) if changes else {0: list(run)}
+
+
+def _duration(reads: Sequence[Request]) -> float:
+    return reads[-1].time - reads[0].time
+
+
+def _ends_with_change(reads: Sequence[Request], changes: Sequence[Change]) -> bool:
+    """Return whether only the last of the last few reads saw a change, as when a wait succeeds."""
+    seen = [bisect_right(changes, read.time, key=TIME) for read in reads[-4:]]
+    return len(seen) > 1 and seen[0] == seen[-2] < seen[-1]
 
 
 def _is_cleanup(period: Period) -> bool:
@@ -146,11 +171,3 @@ def _is_cleanup(period: Period) -> bool:
         return False
     is_terminating = bool(string_at(period.source.state(object_id, period.end), "metadata", "deletionTimestamp"))
     return is_terminating and (period.next_change is not None or period.seconds < _NAMESPACE_SECONDS)
-
-
-def _changes_of(read: Request, index: Index) -> Sequence[Change]:
-    """Return the changes of the object in a read, or those in the namespace of a list."""
-    if read.name:
-        return index.histories.get(read.object_id, ())
-    object_ids = [key for key in index.objects_of(read) if read.namespace in ("", key.namespace)]
-    return sorted((change for key in object_ids for change in index.histories.get(key, ())), key=TIME)

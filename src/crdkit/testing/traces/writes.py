@@ -41,7 +41,8 @@ def without_effect(index: Index) -> Iterator[Finding]:
         if not has_loss or request.code >= 400:
             continue
         for text in _losses(request):
-            cause = request.resource, request.subresource, program_of(request), without_values(text, request.name)
+            likeness = without_values(text, request.name) if request.ignored_webhooks else text
+            cause = request.resource, request.subresource, program_of(request), likeness
             yield Finding(request, index.name_of(request), "dropped", cause, partial(_describe_requests, text))
 
 
