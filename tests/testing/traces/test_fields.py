@@ -21,3 +21,8 @@ def test_conditions_come_first_and_times_last() -> None:
 def test_long_values_are_shown_where_they_differ() -> None:
     field = Field("data.config", "x" * 500 + "port=80", "x" * 500 + "port=81")
     assert describe_fields([field], 100) == 'data.config: ...xxxxxxport=80" -> ...xxxxxxport=81"'
+
+
+def test_annotation_does_not_push_out_the_status() -> None:
+    fields = [Field("metadata.annotations.state", ABSENT, "x" * 500), Field("status.phase", ABSENT, "Ready")]
+    assert describe_fields(fields, 60) == 'status.phase = "Ready" and 1 more'

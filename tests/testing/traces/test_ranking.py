@@ -58,6 +58,12 @@ def test_long_watch_does_not_displace_a_short_wait(trace: SectionBuilder) -> Non
     assert waited_for(trace) == ["configuration", "a"]
 
 
+def test_requests_with_different_verbs_are_not_counted_under_one(trace: SectionBuilder) -> None:
+    for time, verb in enumerate(("create", "patch")):
+        trace.request(time, verb, dropped=["spec.colour"], revisions=[1])
+    assert [line.split()[0] for line in facts(trace)] == ["patch", "create"]
+
+
 def test_fields_with_digits_are_no_values(trace: SectionBuilder) -> None:
     for path in ("spec.s3Bucket", "spec.oauth2"):
         trace.request(0, "patch", dropped=[path], revisions=[1])

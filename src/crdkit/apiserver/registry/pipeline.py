@@ -40,12 +40,10 @@ async def prepare_write(
     if old is None:
         note_name(new["metadata"])
         strategy.check_create_allowed(ctx, new["metadata"].get("name") or ctx.request.name)
-    is_view = endpoint.has_own_kind
     try:
         new = await admission.mutate(new)
         if old is not None:
             new = endpoint.merge_view(new, old)
-        is_view = False
         await strategy.authorize(ctx, new, old)
         _set_system_fields(ctx, strategy, new, old)
         await strategy.begin_write(ctx, new, old)
@@ -57,7 +55,7 @@ async def prepare_write(
             await ctx.run(ignore_timestamp_changes, new, old)
         await admission.validate(new)
     except StatusError:
-        if old is not None and is_recording() and not is_view:  # A Scale cannot be compared with its object.
+        if old is not None and is_recording() and not endpoint.has_own_kind:  # ``new`` may still be a Scale.
             await ctx.run(note_rejected_update, old, new)
         raise
     return new

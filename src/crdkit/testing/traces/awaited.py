@@ -274,7 +274,7 @@ def _about_trigger(trigger: Change, period: Period) -> Iterator[str]:
     yield _describe_write(_Write(trigger, [trigger]), f"{moment}, {subject}")
     last = index.last_change(trigger.object_id, period.end)
     if last and last is not trigger:
-        yield _describe_write(_Write(last, [last]), f"last change of {subject}")
+        yield _describe_write(_Write(last, [last]), f"later, {subject}")
     else:
         yield _describe_delivery(trigger, index, "that change")
 

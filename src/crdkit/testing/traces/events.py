@@ -21,7 +21,8 @@ def warnings(index: Index) -> Iterator[Finding]:
         if string_at(event, "type") in ("", "Normal"):  # kopf also uses the types Error and Fatal.
             continue
         subject = _subject(event, index)
-        cause = program_of(writes[-1]), subject.kind, without_values(_text(event), subject.name, subject.namespace)
+        likeness = without_values(_text(event), subject.name, subject.namespace)
+        cause = program_of(writes[-1]), string_at(event, "type"), subject.kind, likeness
         yield Finding(writes[-1], subject, "Event", cause, _describe)
 
 

@@ -74,9 +74,10 @@ def describe_fields(fields: Iterable[Field], length: int) -> str:
     return _joined(texts, len(ordered))
 
 
-def _place(field: Field) -> tuple[bool, bool]:
-    """Return the key by which fields are sorted. Operators report their errors in conditions."""
-    return field.path.endswith(_BOOKKEEPING), not field.path.startswith("status.conditions[")
+def _place(field: Field) -> tuple[bool, bool, bool]:
+    """Return the key by which fields are sorted. Operators report errors in conditions, and kopf fills annotations."""
+    is_annotation = field.path.startswith("metadata.annotations")
+    return field.path.endswith(_BOOKKEEPING), is_annotation, not field.path.startswith("status.conditions[")
 
 
 def describe_paths(changed: Iterable[str], length: int) -> str:

@@ -12,6 +12,7 @@ from crdkit.testing.traces import fields
 from crdkit.testing.traces.facts import (
     TEXT_LENGTH,
     Finding,
+    action_of,
     describe_requests,
     listed,
     program_of,
@@ -42,7 +43,7 @@ def without_effect(index: Index) -> Iterator[Finding]:
             continue
         for text in _losses(request):
             likeness = without_values(text, request.name) if request.ignored_webhooks else text
-            cause = request.resource, request.subresource, program_of(request), likeness
+            cause = request.resource, action_of(request), program_of(request), likeness
             yield Finding(request, index.name_of(request), "dropped", cause, partial(_describe_requests, text))
 
 
