@@ -64,6 +64,11 @@ def test_objects_wait_for_their_webhook(manifests: list[Object]) -> None:
     assert "rejected with --port=9443" in result.stderr
 
 
+def saved_trace(stderr: str) -> str:
+    """Return the trace that a summary names. It has all that is not simulated, of which the summary has one line."""
+    return Path(stderr.rpartition("Trace: crdkit ui ")[2].strip()).read_text()
+
+
 def test_program_that_needs_a_custom_resource_gets_it_with_a_warning() -> None:
     sample, crd, *_ = operator_with_sample()
     program = pod(shell(f"kubectl get --raw /apis/example.com/v1/kites/checked && {FOREVER}"), restartPolicy="Always")
@@ -130,7 +135,7 @@ def test_commands_and_the_proxy_fail_clearly_without_user_namespaces() -> None:
     result = run(SHELL, write("in.yaml", pod(shell(FOREVER, **fields))), script=script, prefix=WITHOUT_NAMESPACES)
     assert not Path("ran").exists()
     assert result.stderr.count("only with Linux user namespaces") >= 2
-    trace = Path(result.stderr.rpartition("Trace: crdkit ui ")[2].strip()).read_text()
+    trace = saved_trace(result.stderr)
     assert "An exec probe or hook without namespaces is not simulated" in trace
     assert "A read-only root without namespaces is not simulated" in trace
 
@@ -158,7 +163,7 @@ def test_one_copy_runs_without_user_namespaces() -> None:
     result = run(f"--exec=webhook:*={WEBHOOK}", "in.yaml", script=script, prefix=WITHOUT_NAMESPACES)
     assert result.stdout.count(f"rejected with --port={port}.") == 2, result
     assert result.stderr.count("user namespaces are unavailable") == 1
-    assert "only the newest pod runs it" in result.stderr
+    assert "only the newest pod runs it" in saved_trace(result.stderr)
     assert "exited with" not in result.stderr
 
 
