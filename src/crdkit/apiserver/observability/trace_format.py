@@ -58,7 +58,7 @@ class LineEncoder:
             fields = _wait_fields(entry)
         else:
             fields = _request_fields(entry, redactor)
-        fields["time"] = round(entry.time, 6)  # A wait can begin within a millisecond of a write.
+        fields["time"] = entry.time  # A wait can begin within a millisecond of a write, and rounding is slow.
         fields["repeats"] = kept.repeats
         return encode_line(fields)
 
@@ -202,20 +202,28 @@ def _request_fields(request: RequestEntry, redactor: Redactor) -> JsonObject:
         "code": request.code,
         "seconds": round(request.seconds, 4),
         "revisions": effects.revisions,
-        "dropped": effects.dropped,
-        "droppedInStorage": effects.dropped_in_storage,
-        "ignored": effects.ignored,
         "dryRun": effects.is_dry_run,
         "fault": request.fault,
     }
+    if effects.dropped or effects.dropped_in_storage or effects.ignored:
+        fields |= {
+            "dropped": effects.dropped,
+            "droppedInStorage": effects.dropped_in_storage,
+            "ignored": effects.ignored,
+        }
     if request.label_selector or request.field_selector:
-        fields["labelSelector"] = shortened(redactor.text(request.label_selector), _MAX_MESSAGE_LENGTH)
-        fields["fieldSelector"] = shortened(redactor.text(request.field_selector), _MAX_MESSAGE_LENGTH)
+        fields["labelSelector"] = _bounded(request.label_selector, redactor)
+        fields["fieldSelector"] = _bounded(request.field_selector, redactor)
     if info.verb == "patch" and request.body in _EMPTY_PATCHES:
         fields["emptyPatch"] = True
     if request.status or request.warnings or effects.webhook_failures:
         fields |= _messages(request, redactor)
     return fields
+
+
+def _bounded(text: str, redactor: Redactor) -> str:
+    """Shorten a long text. Its secrets are hidden first, since `redact_lines` finds only those that are whole."""
+    return text if len(text) <= _MAX_MESSAGE_LENGTH else shortened(redactor.text(text), _MAX_MESSAGE_LENGTH)
 
 
 def _messages(request: RequestEntry, redactor: Redactor) -> JsonObject:

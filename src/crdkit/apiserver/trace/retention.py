@@ -24,6 +24,8 @@ class Kept(NamedTuple):
 
 def size_of(entry: AnyEntry) -> int:
     """Estimate the bytes of memory that an entry takes."""
+    if isinstance(entry, RequestEntry):
+        return _size_of_request(entry)
     if isinstance(entry, Change):
         previous = entry.event.previous
         return _ENTRY_BYTES + max(len(entry.event.value), len(previous.value) if previous else 0)
@@ -31,8 +33,10 @@ def size_of(entry: AnyEntry) -> int:
         return _ENTRY_BYTES + len(entry.message) + sum(map(len, entry.details))
     if isinstance(entry, Wait):
         return _ENTRY_BYTES + len(entry.message) + sum(map(len, entry.subject))
-    if isinstance(entry, Delivery):
-        return _ENTRY_BYTES + len(entry.watcher.user) + sum(map(len, entry.watcher.subject))
+    return _ENTRY_BYTES + len(entry.watcher.user) + sum(map(len, entry.watcher.subject))
+
+
+def _size_of_request(entry: RequestEntry) -> int:
     effects = entry.effects
     texts = (entry.body, entry.content_type, entry.user, entry.agent, entry.audit_id, entry.info.name)
     # The segments of the path are kept a second time, as the group, namespace and so on.

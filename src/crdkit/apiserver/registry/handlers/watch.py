@@ -297,7 +297,8 @@ class _Watch:
             line = await encode(DELETED, old, event.revision)
         else:
             return b""
-        self._record([event])
+        if self.recorder:
+            self.recorder.deliver(event.revision)
         return line
 
     def _record(self, sent: Sequence[Entry | Event]) -> None:
