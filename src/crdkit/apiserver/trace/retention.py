@@ -112,7 +112,7 @@ class _SeriesTable:
 class Archive:
     """Keeps the first and the last of similar entries, and counts those between them.
 
-    Entries with priority, such as rejections, have their own limit, and never make room for later ones. So no loop
+    Entries with priority, such as rejections, have their own limit, and later ones do not evict them. So no loop
     pushes out the one error before it. Among the others, the oldest are discarded.
     """
 

@@ -21,7 +21,7 @@ _MAX_CANDIDATES: Final = 500
 _MIN_SIMILARITY: Final = 0.6
 _MAX_NAME_LENGTH: Final = 253
 _ZERO_VALUES: Final = ["", "false", "0"]
-"""What a field selector sees in place of a field that is not set."""
+"""The values with which a field selector matches a field that is not set."""
 
 
 def describe_deletion(deletion: Change) -> str:
@@ -72,14 +72,14 @@ def path_of(object_id: ObjectId, namespace: str) -> str:
 
 
 class Mismatch(NamedTuple):
-    """What keeps an object out of a list. It ``is_close`` unless the object just lacks a label or a field."""
+    """The reason why a list excludes an object. ``is_close`` is false if the object only lacks a label or a field."""
 
     text: str
     is_close: bool = True
 
 
 class Selection:
-    """The namespace and the selectors of a list. If a selector cannot be parsed, the selection ``is_known`` no more."""
+    """The namespace and the selectors of a list. ``is_known`` is false if a selector cannot be parsed."""
 
     def __init__(self, line: Line) -> None:
         self._namespace = line.namespace

@@ -1,7 +1,7 @@
 """Describes a wait: the last writes of its object, or why there was none.
 
 The last state of the object is not shown, since a test framework prints that. What it cannot know is who wrote the
-object when, which writes were rejected or changed nothing, and whether a watch has heard of them.
+object when, which writes were rejected or changed nothing, and whether a watch has received them.
 """
 
 from __future__ import annotations
@@ -127,8 +127,11 @@ def _objects(period: Period, selection: Selection) -> list[ObjectId]:
     target = period.target
     if target.name and (target.namespace or not isinstance(target, Wait | Delivery)):
         return [target.object_id]
+    candidates: Sequence[ObjectId] = ()
+    if selection.is_known:
+        candidates = index.objects_of(target)
     found = []
-    for object_id in index.objects_of(target) if selection.is_known else ():
+    for object_id in candidates:
         if target.namespace not in ("", object_id.namespace) or target.name not in ("", object_id.name):
             continue
         if any(
@@ -210,12 +213,12 @@ def _describe_write(write: _Write, subject: str) -> str:
     return f"{clock(line.time)} {head}{_effect(line, TEXT_LENGTH - len(head) - len(tail))}{tail}"
 
 
-def _effect(line: Change | Request, room: int) -> str:
-    """Return what a write has done, with as many fields as fit into some ``room``."""
+def _effect(line: Change | Request, max_length: int) -> str:
+    """Return what a write has done, with as many fields as fit into ``max_length`` characters."""
     if isinstance(line, Change):
         if line.operation != "create":
-            return fields.describe_fields(fields.changed_fields(line), room) or "changed only managedFields"
-        values = fields.describe_fields(fields.changed_fields(line), room - len("created with "))
+            return fields.describe_fields(fields.changed_fields(line), max_length) or "changed only managedFields"
+        values = fields.describe_fields(fields.changed_fields(line), max_length - len("created with "))
         return f"created with {values}" if values else "created"
     if line.code < 400 and line.dry_run:
         return "changed nothing, since it was a dry run"
@@ -226,7 +229,7 @@ def _effect(line: Change | Request, room: int) -> str:
         outcome += " in a dry run"
     if line.fault:
         outcome += " by an injected fault"
-    values = fields.describe_fields(fields.attempted_fields(line), room - len(outcome) - len(": "))
+    values = fields.describe_fields(fields.attempted_fields(line), max_length - len(outcome) - len(": "))
     return f"{outcome}: {values}" if values else outcome
 
 

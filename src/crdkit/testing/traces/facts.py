@@ -14,7 +14,7 @@ SERVICE_ACCOUNT: Final = "system:serviceaccount:"
 LINE_LENGTH: Final = 200
 """The limit on a line of a summary, which is two lines of a terminal."""
 TEXT_LENGTH: Final = LINE_LENGTH - len("    12:00:00.000 ")
-"""The room in a line after its indentation and its time."""
+"""The number of characters in a line after its indentation and its time."""
 _MAX_NAMES: Final = 3
 _VALUE: Final = re.compile(r"(?<!\w)'[^']*+'|(?<![\w.:+-])(?:\d|[a-z]*+-[a-z-]*+\d|[a-f0]{7})[\w.:+-]*+")
 """Matches a text in single quotes, a number, a time, a hash, and a name such as ``web-x0``, but no field's path."""

@@ -120,11 +120,11 @@ def _describe(index: Index, followed: Collection[Request], findings: Sequence[Fi
     return f"{text}: {explanation}" if explanation else text
 
 
-def _explanation(request: Request, index: Index, room: int) -> str:
+def _explanation(request: Request, index: Index, max_length: int) -> str:
     if request.denied_verb:
         reason = f" ({request.denial_reason})" if request.denial_reason else ""
         text = f"{request.user} lacked {_missing_rule(request)}{reason}"
-        return text if len(f": {text}") <= room else text.removeprefix(SERVICE_ACCOUNT)
+        return text if len(f": {text}") <= max_length else text.removeprefix(SERVICE_ACCOUNT)
     if request.unserved:
         is_optional = request.subresource in ("status", "scale") and request.not_found  # Only if the CRD exists.
         if is_optional:
@@ -136,8 +136,8 @@ def _explanation(request: Request, index: Index, room: int) -> str:
     winner = index.by_revision.get(request.lost_against)
     if request.lost_against and winner:
         text = f"lost against {action_of(winner)} by {program_of(winner)} at {clock(winner.time)}"
-        paths = fields.describe_paths(index.changed_paths(winner), room - len(f": {text} ()"))
-        return f"{text} ({paths})" if paths and len(f": {text} ({paths})") <= room else text
+        paths = fields.describe_paths(index.changed_paths(winner), max_length - len(f": {text} ()"))
+        return f"{text} ({paths})" if paths and len(f": {text} ({paths})") <= max_length else text
     if request.reason == "AlreadyExists" and not request.fault:
         history = index.histories.get(request.object_id, ())
         creations = [change for change in history if change.operation == "create" and change.time <= request.time]

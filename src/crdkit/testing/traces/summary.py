@@ -1,6 +1,6 @@
 """Summarizes a trace: what was waited for, and then the other facts in the order of their rank.
 
-The other modules report everything that they find. Only this one decides what comes first and what has no room, and
+The other modules report everything that they find. Only this one decides the order and what is printed, and
 it counts what it leaves out. It never concludes that something is over, stuck or the cause.
 """
 
@@ -68,7 +68,7 @@ _NOTHING: Final = "The trace has no rejected request or dropped field, and no wa
 
 
 class Topic(NamedTuple):
-    """A heading of a summary and its facts. A terminal has room for the first ``shown`` of them."""
+    """A heading of a summary and its facts. The first ``shown`` of them are printed."""
 
     heading: str
     facts: Sequence[Fact]
@@ -169,12 +169,12 @@ def _ranked(findings: Sequence[Finding], periods: Sequence[Period], names: set[N
         placed.append((rank, turns[queue], group))
         turns[queue] += 1
     placed.sort(key=lambda item: (item[0].is_routine, item[0].distance, item[1]))
-    shown = _room([rank for rank, _, _ in placed], has_waits=bool(periods))
+    shown = _number_shown([rank for rank, _, _ in placed], has_waits=bool(periods))
     yield Topic(_FACTS, [_fact(group) for _, _, group in placed], shown)
     yield Topic(_NOT_SIMULATED, assumed, 1)
 
 
-def _room(ranks: Sequence[_Rank], *, has_waits: bool) -> int:
+def _number_shown(ranks: Sequence[_Rank], *, has_waits: bool) -> int:
     """Return how many of the first facts a terminal shows."""
     unusual = sum(not rank.is_routine for rank in ranks)
     if not has_waits:
@@ -200,10 +200,10 @@ def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
                 lines += [f"  {fact.text}", *(f"    {text}" for text in fact.details)]
         elif topic.heading == _FACTS:
             # The caller's title, this heading, what is not simulated and the omissions each need a line.
-            room = max(MAX_LINES - 4 - len(lines) - len(footer), 0)
-            shown = topic.facts[: min(topic.shown, room)]
+            max_lines = max(MAX_LINES - 4 - len(lines) - len(footer), 0)
+            shown = topic.facts[: min(topic.shown, max_lines)]
             if shown:
-                lines += [f"{topic.heading}:", *_with_output(shown, room - len(shown))]
+                lines += [f"{topic.heading}:", *_with_output(shown, max_lines - len(shown))]
             if len(shown) < len(topic.facts):
                 omissions.append(f"facts of lower rank, which the trace has ({len(topic.facts) - len(shown):,})")
         else:
@@ -214,9 +214,9 @@ def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
     return [*map(_fitted, lines), *map(escaping.terminal, footer)]
 
 
-def _with_output(facts: Sequence[Fact], room: int) -> Iterator[str]:
-    """Yield the line of each fact, with the last of its details for which there is ``room``."""
-    remaining = min(_MAX_DETAILS, room)
+def _with_output(facts: Sequence[Fact], max_lines: int) -> Iterator[str]:
+    """Yield the line of each fact, with the end of its details, which take at most ``max_lines`` in all."""
+    remaining = min(_MAX_DETAILS, max_lines)
     for fact in facts:
         details = fact.details[-remaining:] if remaining else ()
         remaining -= len(details)
