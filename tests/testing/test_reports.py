@@ -183,6 +183,13 @@ def test_trace_has_the_failed_assertion_and_the_log_without_secrets(tmp_path: Pa
     assert "xyzzy" not in (tmp_path / "trace.jsonl").read_text()
 
 
+def test_source_with_a_new_syntax_error_still_gets_a_summary(tmp_path: Path) -> None:
+    source = "import pathlib\ndef test(apiserver):\n pathlib.Path(__file__).write_text('def (\\n' * 9); assert False"
+    output = run(tmp_path, source)
+    assert "1 failed" in output
+    assert "Trace: crdkit ui" in output
+
+
 def test_mocks_and_edited_source_do_not_end_the_session(tmp_path: Path) -> None:
     output = run(tmp_path, UNUSUAL, "--crdkit-trace-file=trace.jsonl")
     assert "2 failed, 1 passed" in output

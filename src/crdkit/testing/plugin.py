@@ -8,7 +8,7 @@ import os
 import time
 import warnings
 from collections.abc import Generator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
@@ -21,7 +21,6 @@ if TYPE_CHECKING:
 
     from crdkit.testing.reports import TestTrace  # noqa: F401 (the type of a stash key)
     from crdkit.testing.server import Server
-    from crdkit.testing.traces.live import Failure
 
 _OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
@@ -282,7 +281,7 @@ def pytest_runtest_makereport(
     if report.failed:
         from crdkit.testing.traces.summary import TITLE
 
-        explanation = trace.explain(_failure(item, call))
+        explanation = trace.explain(call.excinfo, item.path)
         if item.config.getoption("showcapture", "all") != "all" and hasattr(report.longrepr, "addsection"):
             report.longrepr.addsection(TITLE, explanation)  # type: ignore[union-attr]  # Sections are hidden.
         else:
@@ -297,24 +296,6 @@ def pytest_runtest_makereport(
     if report.when == "teardown":
         del item.stash[_TRACE]  # pytest keeps each item until the end, and with it the log.
     return report
-
-
-def _failure(item: pytest.Item, call: pytest.CallInfo[None]) -> Failure | None:
-    """Return the error of a test, with the innermost statement in its own file that has led to it."""
-    from crdkit.testing.traces.live import Failure
-
-    if call.excinfo is None:
-        return None
-    traceback = call.excinfo.traceback
-    entries = [entry for entry in traceback if entry.path == item.path] or traceback
-    entry = entries[-1]
-    place = f"{os.path.basename(entry.path)}:{entry.lineno + 1}"  # noqa: PTH119 (it need not be a path)
-    statement = ""
-    with suppress(IndexError, AssertionError):  # The file has been edited, or the code has none.
-        statement = str(entry.statement.deindent())
-    # The further lines of a WaitTimeout have the whole object, which the trace has anyway.
-    message = call.excinfo.exconly().partition("\nLast state:")[0]
-    return Failure(place, statement, call.excinfo.typename, message)
 
 
 def _redirect(item: pytest.Item, server: Server) -> None:

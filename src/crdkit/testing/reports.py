@@ -7,11 +7,13 @@ import logging
 import re
 from collections import deque
 from collections.abc import Coroutine
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from time import time  # This name is not replaced when a test patches time.time.
 from typing import Any, Final, TypeVar
 
+import pytest
 from typing_extensions import override
 
 from crdkit.testing.backend import Backend
@@ -63,10 +65,10 @@ class TestTrace:
         self.log_recorder = LogRecorder()
         self._footer: list[str] | None = None
 
-    def explain(self, failure: Failure | None = None) -> str:
+    def explain(self, excinfo: pytest.ExceptionInfo[BaseException] | None, test_file: Path) -> str:
         """Return the summary for a test that has failed, after saving its trace."""
         try:
-            return self._explain(failure)
+            return self._explain(_failure(excinfo, test_file) if excinfo else None)
         except Exception as error:  # noqa: BLE001 (it would end the session, and the test's mocks are still active)
             return f"There is no summary, because of an error: {error!r}"
 
@@ -119,3 +121,16 @@ class TestTrace:
         readable = re.sub(r"[^\w.-]+", "-", self._title, flags=re.ASCII)[-_MAX_NAME_LENGTH:]
         digest = hashlib.sha256(self._title.encode(errors="replace")).hexdigest()[:8]
         return files.log_directory(self._path) / f"{readable}-{digest}"
+
+
+def _failure(excinfo: pytest.ExceptionInfo[BaseException], test_file: Path) -> Failure:
+    """Return the error of a test, with the innermost statement in its own file that has led to it."""
+    entries = [entry for entry in excinfo.traceback if entry.path == test_file] or excinfo.traceback
+    entry = entries[-1]
+    place = f"{Path(entry.path).name}:{entry.lineno + 1}"
+    statement = ""
+    with suppress(IndexError, AssertionError, SyntaxError):  # The file has been edited, or the code has none.
+        statement = str(entry.statement.deindent())
+    # The further lines of a WaitTimeout have the whole object, which the trace has anyway.
+    message = excinfo.exconly().partition("\nLast state:")[0]
+    return Failure(place, statement, excinfo.typename, message)

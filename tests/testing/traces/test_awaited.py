@@ -89,7 +89,9 @@ def test_watches_that_missed_the_last_change_are_described(trace: SectionBuilder
     trace.request(0, "watch", client="operator", name="", namespace="other", labelSelector="app=db")
     trace.write(0.5, {})
     trace.poll(1, 5)
-    assert details(trace)[-1].endswith("No watch received the last change; operator watched in other with app=db.")
+    assert details(trace)[-1].endswith(
+        "No watch received the last change; operator began to watch in other with app=db earlier."
+    )
 
 
 def test_change_between_two_watches(trace: SectionBuilder) -> None:
@@ -99,7 +101,7 @@ def test_change_between_two_watches(trace: SectionBuilder) -> None:
     trace.write(0.5, {})
     trace.poll(1, 5)
     assert details(trace)[-1].endswith(
-        "the last change; operator watched until T, operator began to watch afterwards, at T."
+        "the last change; operator began to watch earlier, operator began to watch afterwards."
     )
 
 
@@ -197,10 +199,10 @@ def test_object_that_was_in_a_list_for_a_moment_is_shown(trace: SectionBuilder) 
     assert 'default/a: metadata.labels.app: "web" -> "db" (update by operator)' in details(trace)
 
 
-def test_field_selector_names_the_field_that_is_not_set(trace: SectionBuilder) -> None:
-    trace.write(0, {})
-    trace.poll(2, 5, verb="list", name="", fieldSelector="spec.nodeName=n1")
-    assert details(trace) == ["No object in the trace was in the list at the end: a lacks spec.nodeName."]
+def test_nothing_is_claimed_about_a_list_with_a_field_selector(trace: SectionBuilder) -> None:
+    trace.write(0, {"status": {"succeeded": 1}})
+    trace.poll(2, 5, verb="list", name="", fieldSelector="status.successful=1")
+    assert details(trace) == []
 
 
 def test_delivery_is_not_denied_for_a_change_before_a_reset(trace: SectionBuilder) -> None:

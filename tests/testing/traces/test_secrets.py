@@ -45,7 +45,7 @@ def secret(value: str = PASSWORD, **fields: Any) -> dict[str, Any]:
 def output(server: Server, tmp_path: Path) -> Callable[[], str]:
     """A function that returns the summary and the trace file of the test so far."""
     trace = TestTrace(backend_of(server), "test", tmp_path / "trace")
-    return lambda: trace.explain() + (tmp_path / "trace").read_text()
+    return lambda: trace.explain(None, tmp_path) + (tmp_path / "trace").read_text()
 
 
 def assert_hidden(value: str, text: str) -> None:

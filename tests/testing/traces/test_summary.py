@@ -540,7 +540,7 @@ def test_wait_for_a_misspelled_name_shows_an_object_of_the_checkpoint() -> None:
     ("selector", "ending"),
     [
         ("", "The last change reached a watch of operator."),
-        ("app=db", "No watch received the last change; operator watched in default with app=db."),
+        ("app=db", "No watch received the last change; operator began to watch in default with app=db earlier."),
     ],
 )
 def test_wait_says_which_watch_has_received_the_last_change(

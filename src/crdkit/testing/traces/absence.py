@@ -6,11 +6,10 @@ from collections.abc import Iterator, Mapping
 from difflib import SequenceMatcher
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.selectors import field_selectors, label_selectors
+from crdkit.apimachinery.meta.selectors import label_selectors
 from crdkit.apimachinery.meta.selectors.label_selectors import SelectorError
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import mapping_at, value_at
+from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.testing.traces.facts import clock, listed, program_of
 from crdkit.testing.traces.index import Index
@@ -20,8 +19,6 @@ _MAX_CANDIDATES: Final = 500
 """How many of the latest objects of a resource are compared with a name."""
 _MIN_SIMILARITY: Final = 0.6
 _MAX_NAME_LENGTH: Final = 253
-_ZERO_VALUES: Final = ["", "false", "0"]
-"""The values with which a field selector matches a field that is not set."""
 
 
 def describe_deletion(deletion: Change) -> str:
@@ -72,25 +69,27 @@ def path_of(object_id: ObjectId, namespace: str) -> str:
 
 
 class Mismatch(NamedTuple):
-    """The reason why a list excludes an object. ``is_close`` is false if the object only lacks a label or a field."""
+    """The reason why a list excludes an object. ``is_close`` is false if the object only lacks a label."""
 
     text: str
     is_close: bool = True
 
 
 class Selection:
-    """The namespace and the selectors of a list. ``is_known`` is false if a selector cannot be parsed."""
+    """The namespace and the selectors of a list. ``is_known`` is false unless its objects can be told from these.
+
+    Only the server knows what a field selector means: ``status.successful`` of a Job is ``status.succeeded``.
+    """
 
     def __init__(self, line: Line) -> None:
         self._namespace = line.namespace
         self._name = line.name
         self._labels = label_selectors.LabelSelector()
-        self._fields = field_selectors.FieldSelector()
         self.is_known = True
         if isinstance(line, Request):
+            self.is_known = line.field_selector in ("", f"metadata.name={line.name}")
             try:
                 self._labels = label_selectors.parse(line.label_selector, DEFAULT)
-                self._fields = field_selectors.parse(line.field_selector)
             except SelectorError:  # The server has rejected it too, or a part of it is hidden.
                 self.is_known = False
 
@@ -116,13 +115,3 @@ class Selection:
                 yield Mismatch(f"lacks the label {key}, but has {others[0]}")
             else:
                 yield Mismatch(f"lacks the label {key}", is_close=False)
-        for term in self._fields.terms:
-            value = value_at(obj, *term.field.split("."))
-            if value is None and "." not in term.field:  # Only selectors have the source of an Event.
-                continue
-            texts = (
-                _ZERO_VALUES if value is None else [value if isinstance(value, str) else json.encode(value).decode()]
-            )
-            if (term.value in texts) is not term.equal:
-                text = f"lacks {term.field}" if value is None else f"has {term.field}={texts[0]}"
-                yield Mismatch(text, is_close=value is not None)

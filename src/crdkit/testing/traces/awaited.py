@@ -35,8 +35,6 @@ from crdkit.testing.traces.waits import Period, is_edit_by
 
 _WRITES_OF_FIRST: Final = 5
 _WRITES_OF_OTHERS: Final = 2
-_MAX_WATCHES: Final = 3
-_TIME_RESOLUTION: Final = 0.005
 _MAX_COMPARED: Final = 100
 """How many of the last changes are searched for ones that differ from the very last."""
 _MAX_ALIKE: Final = 2
@@ -335,9 +333,8 @@ def _describe_delivery(change: Change, index: Index, noun: str) -> str:
     watches = [line for line in index.requests if line.verb == "watch" and line.object_id[:2] == change.object_id[:2]]
     # A watch of this one object that begins later is that of the wait itself.
     watches = [watch for watch in watches if not (watch.name and watch.time > change.time)]
-    nearest = sorted(watches, key=lambda watch: abs(watch.time - change.time))[:_MAX_WATCHES]
-    ends = [line for line in deliveries if line.ended and line.time <= change.time]
-    others = listed(_describe_watch(watch, change, ends) for watch in sorted(nearest, key=TIME))
+    nearest = sorted(watches, key=lambda watch: abs(watch.time - change.time))
+    others = listed(_describe_watch(watch, change) for watch in nearest)
     return f"No watch received {noun}{f'; {others}' if others else ''}."
 
 
@@ -348,18 +345,12 @@ def _watcher(line: Line) -> str:
     return program_of(line)
 
 
-def _describe_watch(watch: Request, change: Change, ends: Sequence[Delivery]) -> str:
-    """Return the scope of a watch, and whether it is known to have begun after a change or to have ended before it."""
+def _describe_watch(watch: Request, change: Change) -> str:
+    """Return the scope of a watch, and whether it began after a change."""
     scope = f" {watch.name}" if watch.name else ""
     scope += f" in {watch.namespace}" if watch.namespace else ""
     if watch.code >= 400:
         return f"a watch{scope} by {_watcher(watch)} got {watch.code}"
     scope += "" if watch.name else _selectors(watch)
-    if watch.time > change.time:
-        return f"{_watcher(watch)} began to watch{scope} afterwards, at {clock(watch.time)}"
-    text = f"{_watcher(watch)} watched{scope}"
-    for end in ends:
-        is_same_client = (end.user, end.client, end.object_id) == (watch.user, watch.client, watch.object_id)
-        if is_same_client and abs(end.time - end.seconds - watch.time) <= watch.seconds + _TIME_RESOLUTION:
-            return f"{text} until {clock(end.time)}"
-    return text
+    moment = "afterwards" if watch.time > change.time else "earlier"
+    return f"{_watcher(watch)} began to watch{scope} {moment}"
