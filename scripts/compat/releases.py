@@ -12,8 +12,8 @@ FILE: Final = ROOT / "tests/compat/releases.json"
 
 
 def minor(release: str) -> str:
-    """Return the version of a patch release, such as ``1.37`` for ``1.37.2``."""
-    return release.rpartition(".")[0]
+    """Return the version of a patch release, such as ``1.37`` for ``1.37.2`` or ``1.37.0-rc.1``."""
+    return ".".join(release.split(".")[:2])
 
 
 def nearest(kube: str, versions: Collection[str]) -> str:

@@ -22,14 +22,37 @@ _PROGRESS_SECONDS: Final = 15
 
 
 def resolve(version: str) -> str:
-    """Return a patch release such as ``1.37.2``. For ``1.37`` or ``latest``, that is the newest published one."""
+    """Return a release such as ``1.37.2`` or ``1.38.0-rc.0``. For ``1.37`` or ``latest``, that is the newest one."""
     version = version.removeprefix("v")
-    if re.fullmatch(r"1\.\d+\.\d+", version):
+    if re.fullmatch(r"1\.\d+\.\d+(-rc\.\d+)?", version):
         return version
     if not re.fullmatch(r"1\.\d+|latest", version):
-        sys.exit(f"{version!r} is not a Kubernetes version such as 1.37.2, 1.37 or latest")
-    query = version if version == "latest" else f"v{version}"
-    return _go("list", "-m", "-f", "{{.Version}}", f"{_MODULE}@{query}").strip().removeprefix("v")
+        sys.exit(f"{version!r} is not a Kubernetes version such as 1.37.2, 1.38.0-rc.0, 1.37 or latest")
+    published = [name.removeprefix("v") for name in _published(_MODULE) if re.fullmatch(r"v[\d.]+(-rc\.\d+)?", name)]
+    if version == "latest":
+        return [release for release in published if release == final(release)][-1]
+    matching = [release for release in published if release.startswith(f"{version}.")]
+    if not matching:
+        sys.exit(f"The Go module {_MODULE} has no release or candidate of {version}")
+    return matching[-1]
+
+
+def final(release: str) -> str:
+    """Return the release that a candidate stands for, such as ``1.38.0`` for ``1.38.0-rc.0``, or a release itself."""
+    return release.partition("-")[0]
+
+
+def _published(module: str) -> list[str]:
+    """Return the versions of a Go module, oldest first."""
+    return _go("list", "-m", "-versions", module).split()[1:]
+
+
+def _library_version(release: str) -> str:
+    """Return the version of a release's libraries. A candidate gets those of its final release once they exist."""
+    version = f"v0.{release.removeprefix('1.')}"
+    if version != final(version) and final(version) in _published("k8s.io/apiserver"):
+        return final(version)
+    return version
 
 
 def workspace(release: str) -> Path:
@@ -41,7 +64,8 @@ def workspace(release: str) -> Path:
     directory = CACHE / release / "source"
     if directory.exists():
         return directory
-    report(f"Downloading the modules of Kubernetes {release}")
+    libraries = _library_version(release)
+    report(f"Downloading the modules of Kubernetes {release}, with the libraries {libraries}")
     CACHE.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=CACHE) as temporary:  # An interrupted download must not look complete.
         root = Path(temporary, "source")
@@ -52,7 +76,7 @@ def workspace(release: str) -> Path:
             path = member["DiskPath"]
             name = path.removeprefix(_STAGING)
             if name in required:
-                _copy_module(f"{name}@v0.{release.removeprefix('1.')}", root / path)
+                _copy_module(f"{name}@{libraries}", root / path)
             elif path != ".":
                 _go("work", "edit", f"-dropuse={path}", directory=root)
         directory.parent.mkdir(exist_ok=True)
@@ -94,8 +118,9 @@ def build(release: str, sources: list[str], output: Path) -> None:
 
 
 def _linker_flags(release: str) -> str:
-    major, minor, _ = release.split(".")
-    values = {"gitVersion": f"v{release}", "gitMajor": major, "gitMinor": minor}
+    """Return the flags that set a program's version. A candidate reports that of its release, as recordings need."""
+    major, minor, _ = final(release).split(".")
+    values = {"gitVersion": f"v{final(release)}", "gitMajor": major, "gitMinor": minor}
     variables = [f"-X {package}.{name}={value}" for package in _VERSION_PACKAGES for name, value in values.items()]
     return " ".join(["-s", "-w", *variables])
 
@@ -112,8 +137,17 @@ def _go(*arguments: str, directory: Path | None = None) -> str:
         ["go", *arguments], cwd=directory, env=_environment(), capture_output=True, text=True, check=False
     )
     if process.returncode:
-        sys.exit(process.stderr.strip())
+        sys.exit(explain_go_error(process.stderr.strip()))
     return process.stdout
+
+
+def explain_go_error(message: str) -> str:
+    """Return an error message of the go command, with the remedy if it needs a newer version of Go."""
+    match = re.search(r"requires go >= (\d+\.\d+)", message)
+    if not match:
+        return message
+    remedy = f"Install it, or let Go download it: export GOTOOLCHAIN=go{match[1]}.N, where N is a patch release."
+    return f"{message}\nThis release of Kubernetes needs Go {match[1]} or newer. {remedy}"
 
 
 def report(progress: str) -> None:
