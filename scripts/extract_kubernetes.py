@@ -23,7 +23,7 @@ PACKAGES = (
     "api/*/v*",
     "apimachinery/pkg/apis/meta/v1",
     "apimachinery/pkg/types",
-    "apiextensions-apiserver/pkg/apis/apiextensions/v1",
+    "apiextensions-api*/pkg/apis/apiextensions/v1",  # Since 1.38, the server's module has only aliases of these types.
     "kube-aggregator/pkg/apis/apiregistration/v1",
 )
 GATE_FILES = (
@@ -109,7 +109,7 @@ class Sources:
         imports = {alias or name.rpartition("/")[2]: package_name(name) for alias, name in imported}
         for match in _TYPE.finditer(source):
             declaration = Declaration(package, match["body"], Markers(match["comments"]), imports)
-            self.types[f"{package}.{match['name']}"] = declaration
+            self.types.setdefault(f"{package}.{match['name']}", declaration)
         for name, declared, converted, value in _CONSTANT.findall(source):
             self.constants[f"{package}.{name}"] = value
             self.values.setdefault(f"{package}.{declared or converted}", set()).add(value)

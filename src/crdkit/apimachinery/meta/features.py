@@ -304,4 +304,5 @@ SCHEME_NAMES: Final = {
     (1, 35): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
     (1, 36): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:82", f"{_WEBHOOK}:71"),
     (1, 37): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:74"),
+    (1, 38): SchemeNames(f"{_HANDLER}:782", f"{_CLIENT}:85", f"{_WEBHOOK}:74"),
 }

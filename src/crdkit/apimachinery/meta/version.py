@@ -94,7 +94,8 @@ V1_34: Final = KubeVersion(1, 34, 12)
 V1_35: Final = KubeVersion(1, 35, 8)
 V1_36: Final = KubeVersion(1, 36, 3)
 V1_37: Final = KubeVersion(1, 37, 3)
-SUPPORTED: Final = (V1_33, V1_34, V1_35, V1_36, V1_37)
+V1_38: Final = KubeVersion(1, 38, 0)
+SUPPORTED: Final = (V1_33, V1_34, V1_35, V1_36, V1_37, V1_38)
 """The newest known patch release of each minor release, oldest first. All earlier patch releases are known too."""
-DEFAULT: Final = V1_37
+DEFAULT: Final = V1_38
 """The newest release that has been compared with its real server in every area."""
