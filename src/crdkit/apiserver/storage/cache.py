@@ -197,6 +197,10 @@ class Cache:
         """The earliest revision that the history of events goes back to."""
         return self._history.oldest
 
+    def has_expired(self, revision: Revision) -> bool:
+        """Return whether a revision is too old for a client's list, whether or not `list_at` could still serve it."""
+        return revision < self._history.oldest_listable
+
     def recent_writes(self, prefix: str, *, after: int) -> Sequence[Entry]:
         """Return the entries written under ``prefix`` after a revision, in order, as far as the history has them."""
         return [

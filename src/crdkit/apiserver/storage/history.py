@@ -6,6 +6,7 @@ from collections import deque
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final
 
+from crdkit.apiserver.storage.retention import CompactionSchedule
 from crdkit.apiserver.storage.types import Compacted
 
 if TYPE_CHECKING:
@@ -29,6 +30,9 @@ class History:
 
     def __init__(self, oldest: Revision, events: Iterable[Event] = (), *, count: int = COUNT, size: int = SIZE) -> None:
         self.oldest = oldest
+        self.oldest_listable = 0
+        """The revision before which a store's history is due for compaction, even if the events are still here."""
+        self._schedule = CompactionSchedule()
         self._count = count
         self._limit = size
         self._events: deque[Event] = deque()
@@ -38,6 +42,8 @@ class History:
 
     def append(self, event: Event) -> None:
         """Add an event, evicting the oldest ones to stay within the limits."""
+        if self._schedule.due:
+            self.oldest_listable = self._schedule.mark(event.revision)
         self._events.append(event)
         self._size += _retained_bytes(event)
         while self._size > self._limit or len(self._events) > self._count:

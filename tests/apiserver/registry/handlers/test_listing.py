@@ -16,6 +16,7 @@ from crdkit.apiserver.registry.handlers import listing
 from crdkit.apiserver.registry.responses import list_cache
 from crdkit.apiserver.registry.responses.list_cache import MAX_BYTES
 from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.storage.retention import CompactionSchedule
 from tests.support.apiserver.registry import MERGE, Api, kiln
 from tests.support.threads import threads_of
 
@@ -39,6 +40,23 @@ async def test_pages_share_one_snapshot(api: Api) -> None:
     rest = await api.request("list", query=f"continue={first.body['metadata']['continue']}")
     assert (names(first.body), names(rest.body)) == (["a"], ["b", "c"])
     assert rest.body["metadata"]["resourceVersion"] == first.body["metadata"]["resourceVersion"]
+
+
+async def test_continue_token_expires_after_five_minutes(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+    await fill(api, "a", "b")
+    now = 0
+    monkeypatch.setattr(api.registry.cache._history, "_schedule", CompactionSchedule(clock=lambda: now))
+    token = (await api.request("list", query="limit=1")).body["metadata"]["continue"]
+    await api.request("create", body=kiln("c"))
+    now = 290
+    await api.request("create", body=kiln("d"))
+    assert names((await api.request("list", query=f"continue={token}")).body) == ["b"]
+    now = 300
+    await api.request("create", body=kiln("e"))
+    expired = await api.request("list", query=f"continue={token}")
+    assert expired.code == 410
+    rest = await api.request("list", query=f"continue={expired.body['metadata']['continue']}")
+    assert names(rest.body) == ["b", "c", "d", "e"]
 
 
 async def test_page_with_a_selector_is_filled_to_the_limit(api: Api) -> None:

@@ -222,6 +222,8 @@ class _Snapshot:
         cache = self._store.cache
         if self.is_current:
             return cache.list(self.prefix, after=after, limit=limit)
+        if cache.has_expired(self.revision):
+            raise self._expired(after)
         try:
             return await cache.list_at(self.prefix, at=self.revision, after=after, limit=limit)
         except Compacted as error:
