@@ -19,12 +19,13 @@ from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH, TooDeep
 
 __all__ = [
     "JsonError", "NumberError", "decode", "decode_strict", "decode_utf8", "encode", "encode_checked",
-    "encode_without_floats", "unsigned_zeros",
+    "encode_without_floats", "escape_html", "unsigned_zeros",
 ]  # fmt: skip
 
 _DIGITS_TO_ZERO: Final = bytes.maketrans(b"123456789", b"000000000")
 _STRING_OR_NEGATIVE_ZERO: Final = re.compile(rb'"(?>[^"\\]++|\\.)*+"?|-0(?=[,}\]]|\Z)')
 _ESCAPED_COLON: Final = re.compile(rb"\\u003[aA]")
+_HTML_CHARACTER: Final = re.compile("<|>|&|\u2028|\u2029".encode())
 _ZERO_FRACTION: Final = re.compile(rb"\.0[,\]}]")
 _EXPONENT: Final = re.compile(rb"e(?<=\de)[-+]?\d{1,3}[,\]}]")
 _NON_GO_FLOAT: Final = re.compile(rb"[:\[,]-?\d++(?:\.0[,\]}]|(?:\.\d++)?e)")
@@ -118,6 +119,11 @@ def encode_without_floats(value: Any, *, sort: bool = False) -> bytes:
         return orjson.dumps(value, option=orjson.OPT_SORT_KEYS if sort else None)
     except orjson.JSONEncodeError:
         return encode(value, sort=sort)
+
+
+def escape_html(data: bytes) -> bytes:
+    """Escape ``<``, ``>``, ``&`` and the separators of lines and paragraphs in JSON, as Go's encoder does."""
+    return _HTML_CHARACTER.sub(lambda match: b"\\u%04x" % ord(match[0].decode()), data)
 
 
 def unsigned_zeros(data: bytes) -> bytes:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import ClassVar, Final
 
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.simulation.objects import REVISION, child_metadata, digest, name_of, namespace_of, selects, with_labels
 from crdkit.simulation.reconciler import Reconciler
@@ -19,6 +20,13 @@ def template_of(revision: JsonObject) -> JsonObject:
         case {"spec": {"template": {"metadata": dict(), "spec": dict()} as template}}:
             return {name: value for name, value in template.items() if name != "$patch"}
     return {}
+
+
+def _patch(template: JsonObject) -> Json:
+    """Return the data of a ControllerRevision. Its keys are sorted, since clients compare it with their own bytes."""
+    patch = {"spec": {"template": {"$patch": "replace", **template}}}
+    data: Json = json.decode(json.encode(patch, sort=True))
+    return data
 
 
 def expired(owner: JsonObject, revisions: Sequence[JsonObject], in_use: Collection[str]) -> list[JsonObject]:
@@ -53,8 +61,7 @@ class RevisionController(Reconciler):
             return latest if is_newest else await self.update(REVISION, latest | {"revision": highest + 1})
         labels = labels_of(with_labels(template, {self.hash_label: suffix}))
         metadata = child_metadata(owner, template, name=name, labels=labels, annotations=annotations_of(owner))
-        data = {"spec": {"template": {"$patch": "replace", **template}}}
-        return await self.create(REVISION, {"metadata": metadata, "data": data, "revision": highest + 1})
+        return await self.create(REVISION, {"metadata": metadata, "data": _patch(template), "revision": highest + 1})
 
     async def truncate_history(self, owner: JsonObject, in_use: Collection[str]) -> None:
         """Delete an object's oldest ControllerRevisions, except those whose names are ``in_use``."""

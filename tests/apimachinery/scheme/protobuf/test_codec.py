@@ -151,3 +151,10 @@ def test_unknown_fields_are_skipped():
 )
 def test_explicit_zero_values_differ_from_an_empty_message(name, zeros, values):
     assert (decode_message(name, zeros), decode_message(name, b"")) == values
+
+
+def test_free_form_json_has_the_escapes_of_go():
+    revision = {"apiVersion": "apps/v1", "kind": "ControllerRevision", "data": {"run": "a && b <c >d \u2028é"}}
+    encoded = envelope.encode(revision)
+    assert r'{"run":"a \u0026\u0026 b \u003cc \u003ed \u2028é"}'.encode() in encoded
+    assert envelope.decode(envelope.unwrap(encoded), DEFAULT)["data"] == revision["data"]

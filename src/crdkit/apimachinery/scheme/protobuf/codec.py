@@ -134,7 +134,8 @@ BYTES: Final = Scalar(LENGTH, bytes, memoryview)
 BASE64: Final = Scalar(
     LENGTH, lambda value: base64.b64decode(value or ""), lambda data: base64.b64encode(data).decode()
 )
-RAW_JSON: Final = Scalar(LENGTH, json.encode, _decode_json)
+RAW_JSON: Final = Scalar(LENGTH, lambda value: json.escape_html(json.encode(value)), _decode_json)
+"""Free-form JSON. Go clients compare the data of a ControllerRevision with the bytes that they would write."""
 
 
 class Field:
