@@ -102,6 +102,12 @@ def _has_hints(service: JsonObject) -> bool:
     return "trafficDistribution" in service["spec"] or "service.kubernetes.io/topology-mode" in annotations_of(service)
 
 
+def _changes_attributes_class(claim: JsonObject) -> bool:
+    wanted = claim["spec"].get("volumeAttributesClassName", "")
+    current = claim["status"].get("currentVolumeAttributesClassName", "")
+    return bool(claim["status"].get("phase") == "Bound" and wanted != current)
+
+
 def _is_for_cluster_signer(request: JsonObject) -> bool:
     return request["spec"]["signerName"].startswith("kubernetes.io/") and is_true(request, "Approved")
 
@@ -234,10 +240,10 @@ GAPS: Final = (
         lambda claim: "dataSourceRef" in claim["spec"],
     ),
     Gap(
-        "Applying a VolumeAttributesClass",
-        "the claim's status never shows it",
+        "Changing the VolumeAttributesClass of a bound claim",
+        "its status keeps the earlier class",
         (CLAIM,),
-        lambda claim: claim["spec"].get("volumeAttributesClassName"),
+        _changes_attributes_class,
     ),
     Gap(
         "Recycling a volume",

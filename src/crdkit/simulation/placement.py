@@ -137,6 +137,7 @@ def volume_mismatch(volume: JsonObject, claim: JsonObject, *, any_class: bool = 
         "the volume is marked for deletion": is_deleted(volume),
         "requested PV is too small": _capacity(volume) < milli_value(wanted["resources"]["requests"]["storage"]),
         "storageClassName does not match": not has_class,
+        "volumeAttributesClassName does not match": _attributes_class(volume) != _attributes_class(claim),
         "incompatible volumeMode": offered.get("volumeMode") != wanted.get("volumeMode"),
         "incompatible accessMode": not set(wanted["accessModes"]) <= set(offered["accessModes"]),
     }
@@ -153,6 +154,10 @@ def best_volume(claim: JsonObject, volumes: Iterable[JsonObject]) -> JsonObject 
         and selects(claim["spec"].get("selector", {}), volume)
     )
     return min(suitable, key=lambda volume: (len(volume["spec"]["accessModes"]), _capacity(volume)), default=None)
+
+
+def _attributes_class(obj: JsonObject) -> str:
+    return str(obj["spec"].get("volumeAttributesClassName", ""))
 
 
 def _capacity(volume: JsonObject) -> int:

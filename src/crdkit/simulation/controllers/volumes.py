@@ -148,6 +148,8 @@ class ClaimController(Reconciler):
             )
         if claim["status"].get("phase") != "Bound":
             offered = {name: volume["spec"][name] for name in ("accessModes", "capacity")}
+            if claim["status"].get("phase") == "Pending":
+                offered["currentVolumeAttributesClassName"] = volume["spec"].get("volumeAttributesClassName")
             await self.update_status(CLAIM, claim, claim["status"] | offered | {"phase": "Bound"})
 
 

@@ -46,6 +46,7 @@ def build_volume(claim: JsonObject, storage_class: JsonObject) -> JsonObject:
         "mountOptions": storage_class.get("mountOptions"),
         "persistentVolumeReclaimPolicy": storage_class["reclaimPolicy"],
         "storageClassName": name_of(storage_class),
+        "volumeAttributesClassName": claim["spec"].get("volumeAttributesClassName") or None,
     }
     if node := annotations_of(claim).get(SELECTED_NODE):
         term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
