@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.gocompat import json, numeric
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.selectors import structured_selectors
@@ -37,6 +37,7 @@ REVISION: Final = find_kind("apps/v1", "ControllerRevision")
 JOB: Final = find_kind("batch/v1", "Job")
 CRON_JOB: Final = find_kind("batch/v1", "CronJob")
 BUDGET: Final = find_kind("policy/v1", "PodDisruptionBudget")
+TRUST_BUNDLE: Final = find_kind("certificates.k8s.io/v1", "ClusterTrustBundle")
 WORKLOADS: Final = (DEPLOYMENT, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SET, DAEMON_SET, JOB, CRON_JOB)
 
 MAX_PODS: Final = 2000
@@ -142,9 +143,13 @@ def count_of(value: int | str, total: int, *, round_up: bool) -> int:
 
 
 def integer(string: str | None, default: int = 0) -> int:
-    """Parse the integer in a label or annotation, or return ``default`` if there is none."""
-    digits = (string or "").removeprefix("-")
-    return int(string) if string and digits.isascii() and digits.isdecimal() and len(digits) < 19 else default
+    """Parse the int64 in a label or annotation, or return ``default`` if there is none."""
+    if not string:
+        return default
+    try:
+        return numeric.atoi(string)
+    except ValueError:
+        return default
 
 
 # Times and conditions

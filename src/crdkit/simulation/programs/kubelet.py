@@ -26,6 +26,7 @@ from crdkit.simulation.objects import (
     NODE,
     POD,
     SERVICE,
+    TRUST_BUNDLE,
     claims_of,
     is_active,
     is_deleted,
@@ -70,6 +71,7 @@ class ProgramKubelet(PodKubelet):
     def setup(self) -> None:
         super().setup()
         self.watch(_NETWORK_POLICY, lambda policy: self._pods_with_sandbox(namespace_of(policy)))
+        self.subscribe(TRUST_BUNDLE.prefix, lambda _event: self.queue.add(*self.sandboxes.open))
 
     @override
     async def start(self) -> None:

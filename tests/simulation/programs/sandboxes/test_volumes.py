@@ -10,6 +10,7 @@ import pytest
 from crdkit.simulation.programs.sandboxes import volumes
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
 from crdkit.testing import Server
+from scripts.support.certificate_authority import CertificateAuthority
 from scripts.support.waiting import wait_until
 from tests.support.simulation.cluster import messages
 from tests.support.simulation.programs import SCRATCH, container_status, output, pod, resource, shell, wait_for_log
@@ -122,3 +123,47 @@ def test_claim_outlives_its_pod(cluster: Server) -> None:
     assert [output(cluster, pod(container, name, volumes=[volume])) for name in "ab"] == ["x\n", "x\nx\n"]
     volume["persistentVolumeClaim"] = {"claimName": "data", "readOnly": True}
     assert "Read-only file system" in output(cluster, pod(container, volumes=[volume]))
+
+
+def trust_bundle(name: str, certificates: str, **labels: str) -> dict[str, object]:
+    return {
+        "apiVersion": "certificates.k8s.io/v1",
+        "kind": "ClusterTrustBundle",
+        "metadata": {"name": name, "labels": labels},
+        "spec": {"signerName": name.rpartition(":")[0].replace(":", "/"), "trustBundle": certificates},
+    }
+
+
+def pod_with_trust_bundles(script: str, *projections: dict[str, object]) -> dict[str, object]:
+    sources = [{"clusterTrustBundle": {"path": str(index)} | source} for index, source in enumerate(projections)]
+    container = shell(script, volumeMounts=[{"name": "a", "mountPath": "/a"}])
+    return pod(container, volumes=[{"name": "a", "projected": {"sources": sources}}])
+
+
+@pytest.mark.slow
+def test_trust_bundles_are_selected_and_merged(cluster: Server) -> None:
+    first, second, third = (CertificateAuthority(name).bundle.decode() for name in "abc")
+    cluster.apply(trust_bundle("example.com:signer:a", f"A comment\n{first}", live="yes"))
+    cluster.apply(trust_bundle("example.com:signer:b", first + second, live="yes"))
+    cluster.apply(trust_bundle("example.com:signer:c", third))
+    cluster.apply(trust_bundle("example.com:signer-two:a", third, live="yes"))
+    manifest = pod_with_trust_bundles(
+        "for file in /a/*; do cat $file; printf ,; done",
+        {"name": "example.com:signer:a"},
+        {"signerName": "example.com/signer", "labelSelector": {"matchLabels": {"live": "yes"}}},
+        {"signerName": "example.com/signer", "labelSelector": {}},
+        {"signerName": "example.com/signer", "optional": True},
+        {"name": "missing", "optional": True},
+    )
+    assert output(cluster, manifest).strip() == f"{first},{first}{second},{first}{second}{third},,,"
+
+
+@pytest.mark.slow
+def test_pod_waits_for_its_trust_bundle_and_follows_it(cluster: Server) -> None:
+    cluster.apply(pod_with_trust_bundles("while sleep 0.05; do cat /a/0; done", {"name": "roots"}))
+    (reported,) = wait_until(lambda: messages(cluster, "FailedMount"))
+    assert reported.endswith('clustertrustbundle.certificates.k8s.io "roots" not found')
+    for name in "ab":
+        certificate = CertificateAuthority(name).bundle.decode()
+        cluster.apply(trust_bundle("roots", certificate))
+        wait_for_log(cluster, certificate)

@@ -8,20 +8,21 @@ from __future__ import annotations
 import os
 import re
 import site
+import ssl
 from base64 import b64decode
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from pathlib import Path
 from typing import AnyStr, Final
 
-from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.gocompat import fmt, json, pem
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, SECRET
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.simulation.kubelet.containers import containers_of
-from crdkit.simulation.objects import name_of, namespace_of
+from crdkit.simulation.objects import TRUST_BUNDLE, name_of, namespace_of, selects
 from crdkit.simulation.services import cluster_ip
 
 PROBES: Final = ("startupProbe", "readinessProbe", "livenessProbe")
@@ -72,6 +73,25 @@ class Sources:
             if key not in data and not link.get("optional"):
                 raise ValueError(f"couldn't find key {key} in {kind.kind} {namespace_of(self.pod)}/{name}")
         return data
+
+    def trust_anchors(self, projection: JsonObject) -> bytes:
+        """Return the distinct certificates of the ClusterTrustBundles that a projection selects, in PEM format."""
+        if "name" in projection:
+            entry = self.cache.get(TRUST_BUNDLE.prefix + projection["name"])
+            bundles = [json.decode(self.counted(entry.value))] if entry else []
+            subject = f"clustertrustbundle.certificates.k8s.io {fmt.quote(projection['name'])}"
+            fault = f"while getting ClusterTrustBundle: {subject} not found"
+        else:
+            # The name of a bundle begins with that of its signer.
+            entries = self.cache.list(f"{TRUST_BUNDLE.prefix}{projection['signerName'].replace('/', ':')}:").entries
+            signed = (json.decode(self.counted(entry.value)) for entry in entries)
+            bundles = [bundle for bundle in signed if selects(projection.get("labelSelector"), bundle)]
+            fault = "combination of signerName and labelSelector matched zero ClusterTrustBundles"
+        if not bundles and not projection.get("optional"):
+            raise ValueError(fault)
+        blocks = (block for bundle in bundles for block in pem.blocks(bundle["spec"]["trustBundle"].encode()))
+        certificates = dict.fromkeys(block.body for block in blocks if block.body)
+        return "".join(map(ssl.DER_cert_to_PEM_cert, certificates)).encode()
 
     def downward(self, source: JsonObject, container: str = "") -> str:
         """Return the value of the ``fieldRef`` or ``resourceFieldRef`` in ``source``."""

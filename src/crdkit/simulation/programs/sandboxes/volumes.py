@@ -123,12 +123,17 @@ class PodVolumes:
             for field, link in source.items():
                 if field == "serviceAccountToken":
                     token = sources.counted((await self._token(link, request_token)).encode())
-                    has_owner = self._owners.user is not None or self._owners.group is not None
-                    mode = 0o600 if has_owner else default_mode
-                    files[link["path"]] = File(token, mode, self._owners.user)
+                    files[link["path"]] = self._owned_file(token, default_mode)
+                elif field == "clusterTrustBundle":
+                    files[link["path"]] = self._owned_file(sources.trust_anchors(link), default_mode)
                 for item, content in _contents(field, link, sources):
                     files[item["path"]] = File(sources.counted(content), item.get("mode", default_mode))
         return files
+
+    def _owned_file(self, content: bytes, default_mode: int) -> File:
+        """Return a file that only the pod's user and group can read, if the pod has either."""
+        has_owner = self._owners.user is not None or self._owners.group is not None
+        return File(content, 0o600 if has_owner else default_mode, self._owners.user)
 
     async def _token(self, projection: JsonObject, request_token: RequestToken) -> str:
         key = json.encode(projection)
@@ -152,8 +157,8 @@ def _contents(field: str, link: JsonObject, sources: Sources) -> Iterable[tuple[
         data = sources.data(field, link, binary=True)
         items = link.get("items") or [{"key": key, "path": key} for key in data]
         return ((item, data[item["key"]]) for item in items if item["key"] in data)
-    if field in ("clusterTrustBundle", "podCertificate"):
-        raise ValueError(f"a {field} projection is not simulated")
+    if field == "podCertificate":
+        raise ValueError("a podCertificate projection is not simulated")
     return ()
 
 
