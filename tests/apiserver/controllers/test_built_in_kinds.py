@@ -124,3 +124,14 @@ async def test_quota_is_counted_and_released(cluster):
     assert (await cluster.settled("ResourceQuota"))["status"]["used"] == {"memory": "0", "count/pods": "1"}
     await cluster.delete("Pod")
     assert (await cluster.settled("ResourceQuota"))["status"]["used"] == {"memory": "0", "count/pods": "0"}
+
+
+async def test_quota_counts_devices_as_extended_resources(cluster):
+    await cluster.create("DeviceClass", spec={"extendedResourceName": "example.com/gpu"})
+    await cluster.create("Pod", spec=pod_spec({"resources": {"limits": {"example.com/gpu": "1"}}}))
+    request = {"name": "a", "exactly": {"deviceClassName": "a", "count": 2}}
+    await cluster.create("ResourceClaim", spec={"devices": {"requests": [request]}})
+    await cluster.create("ResourceQuota", spec={"hard": {"requests.example.com/gpu": "9"}})
+    assert (await cluster.settled("ResourceQuota"))["status"]["used"] == {"requests.example.com/gpu": "3"}
+    await cluster.delete("ResourceClaim")
+    assert (await cluster.settled("ResourceQuota"))["status"]["used"] == {"requests.example.com/gpu": "1"}

@@ -203,6 +203,7 @@ class Feature(enum.Enum):
     ALLOCATED_TOLERATIONS_VALIDATED = "1.37", "The tolerations in a claim's allocation are validated."
     CAPACITY_DEFAULT_ERROR_PATH = "1.37", "A default outside a capacity's validRange is not reported at the bound."
     CAPACITY_RANGE_FITS_INT64 = "1.37", "The integers in a validRange with a step must be non-negative int64 values."
+    CLAIM_QUOTA_EXTENDED_RESOURCES = "1.35", "With DRAExtendedResource, a quota counts devices as extended resources."
     DRIVER_CASE_WARNING = "1.35", "A ResourceSlice whose driver has capital letters causes a warning."
     SLICE_POOL_SELECTOR = "1.37", "ResourceSlices can be selected by spec.pool.name."
 

@@ -70,6 +70,8 @@ class QuotaStatusController(Controller):
 
         used = dict.fromkeys(filter(usage.consumer_of, quota["spec"].get("hard", ())), "0")
         consumers = set(map(usage.consumer_of, used))
+        if any(name.startswith("requests.") and "/" in name for name in used):
+            consumers.add(usage.RESOURCE_CLAIMS)  # Their devices can count as extended resources.
         prefixes = {
             name: resource.info.key(quota["metadata"]["namespace"], "")
             for resource in self.registry.namespaced()
@@ -78,5 +80,6 @@ class QuotaStatusController(Controller):
         self._counted_prefixes[key] = tuple(prefixes.values())
         for name, prefix in prefixes.items():
             async for entry in time_sliced(self.cache.list(prefix).entries):
-                charging.count(used, quota, name, json.decode(entry.value), self.registry.kube)
+                consumer = charging.Consumer.of(json.decode(entry.value), name, self.cache, self.registry.kube)
+                charging.count(used, quota, name, consumer, self.registry.kube)
         return used

@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_34, V1_35, V1_36
 from tests.support.apiserver.objects import CLAIM_SPEC, pod_spec
 from tests.support.apiserver.registry import kiln
 
@@ -47,6 +48,22 @@ async def test_usage(objects, kind, spec, name, requested):
     await create_quota(objects, {name: "0"})
     expected = f"exceeded quota: a, requested: {name}={requested}, used: {name}=0, limited: {name}=0"
     assert (await objects.dry_run(kind, spec=spec)).message.endswith(expected)
+
+
+@pytest.mark.parametrize(
+    ("kube", "code"),
+    [
+        (V1_34._replace(flipped_gates=frozenset({"DRAExtendedResource"})), 201),
+        (V1_35, 201),
+        (V1_35._replace(flipped_gates=frozenset({"DRAExtendedResource"})), 403),
+        (V1_36, 403),
+    ],
+)
+async def test_releases_that_count_devices_as_extended_resources(objects, code):
+    await objects.create("DeviceClass", spec={"extendedResourceName": "example.com/gpu"})
+    await create_quota(objects, {"requests.example.com/gpu": "0"})
+    spec = {"devices": {"requests": [{"name": "a", "exactly": {"deviceClassName": "a"}}]}}
+    assert (await objects.dry_run("ResourceClaim", spec=spec)).code == code
 
 
 async def test_update_is_checked_only_when_it_enters_the_scope(objects):

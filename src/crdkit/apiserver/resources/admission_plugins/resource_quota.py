@@ -56,16 +56,19 @@ class ResourceQuota(AdmissionPlugin):
         Return False if a quota was modified concurrently, in which case the caller must retry. Quotas that the
         request has already been charged to are skipped. Raises `StatusError` (403) if a quota would be exceeded.
         """
-        from crdkit.apiserver.resources.core.quota.charging import QuotaError, charge  # noqa: PLC0415 (few servers have quotas)
+        from crdkit.apiserver.resources.core.quota import charging  # noqa: PLC0415 (few servers have quotas)
 
+        resource = str(ctx.info.group_resource)
+        after = charging.Consumer.of(new, resource, self.cluster.cache, ctx.info.kube)
+        before = charging.Consumer.of(old, resource, self.cluster.cache, ctx.info.kube) if old else None
         updates = {}
         async for entry in time_sliced(self.cluster.cache.list(f"{_QUOTA.prefix}{ctx.request.namespace}/").entries):
             if entry.key in ctx.request.charged_quotas:
                 continue
             quota = json.decode(entry.value)
             try:
-                used = await ctx.run(charge, quota, str(ctx.info.group_resource), new, old, ctx.info.kube)
-            except QuotaError as error:
+                used = await ctx.run(charging.charge, quota, resource, after, before, ctx.info.kube)
+            except charging.QuotaError as error:
                 raise rejection(ctx, new, str(error)) from error
             if used and not ctx.options.dry_run:
                 quota["status"]["used"], quota["metadata"]["resourceVersion"] = used, str(entry.revision)

@@ -6,6 +6,7 @@ As in Kubernetes, the limits are read from the quota's ``status.hard``, not from
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -15,16 +16,34 @@ from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
     milli_value,
     subtract_lists,
 )
+from crdkit.apiserver.resources.core.quota.extended_resources import extended_usage
 from crdkit.apiserver.resources.core.quota.scopes import CPU_AND_MEMORY_QUOTAS, in_scope
-from crdkit.apiserver.resources.core.quota.usage import consumer_of, usage_of
+from crdkit.apiserver.resources.core.quota.usage import RESOURCE_CLAIMS, consumer_of, usage_of
+from crdkit.apiserver.storage.cache import Cache
 
 
 class QuotaError(Exception):
     """A ResourceQuota does not allow an object to be created or updated. The message says why."""
 
 
+class Consumer(NamedTuple):
+    """An object that counts against quotas, with its ``extended`` usage, which depends on other objects."""
+
+    obj: JsonObject
+    extended: ResourceList
+
+    @classmethod
+    def of(cls, obj: JsonObject, resource: str, cache: Cache, kube: KubeVersion) -> Consumer:
+        """Look up the objects on which the usage of ``obj`` depends. Call this on the event loop."""
+        return cls(obj, extended_usage(cache, obj, kube) if resource == RESOURCE_CLAIMS else {})
+
+    def usage(self, resource: str) -> ResourceList:
+        """Return all that the object counts against a ResourceQuota."""
+        return usage_of(resource, self.obj) | self.extended
+
+
 def charge(
-    quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | None, kube: KubeVersion
+    quota: JsonObject, resource: str, new: Consumer, old: Consumer | None, kube: KubeVersion
 ) -> ResourceList | None:
     """Return a ResourceQuota's ``status.used`` as it would be after a write, or None if usage does not increase.
 
@@ -32,14 +51,14 @@ def charge(
     such as ``pods``. Raises `QuotaError` if the quota does not allow the write.
     """
     name, hard, used = quota["metadata"]["name"], quota["status"].get("hard", {}), quota["status"].get("used", {})
-    tracked = sorted(key for key in hard if consumer_of(key) == resource)
-    if not tracked or not in_scope(quota, resource, new, kube):
+    tracked = sorted(key for key in hard if consumer_of(key) == resource or key in new.extended)
+    if not tracked or not in_scope(quota, resource, new.obj, kube):
         return None
-    before = usage_of(resource, old) if old and in_scope(quota, resource, old, kube) else {}
-    after = usage_of(resource, new)
+    before = old.usage(resource) if old and in_scope(quota, resource, old.obj, kube) else {}
+    after = new.usage(resource)
     if after == before:
         return None
-    if resource == "pods" and (missing := "; ".join(_unspecified_resources(new["spec"], tracked))):
+    if resource == "pods" and (missing := "; ".join(_unspecified_resources(new.obj["spec"], tracked))):
         raise QuotaError(f"failed quota: {name}: must specify {missing}")
     if tracked - used.keys():
         raise QuotaError(f"status unknown for quota: {name}, resources: {','.join(tracked)}")
@@ -53,13 +72,13 @@ def charge(
     return total if requested else None
 
 
-def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject, kube: KubeVersion) -> None:
+def count(used: ResourceList, quota: JsonObject, resource: str, consumer: Consumer, kube: KubeVersion) -> None:
     """Add what an object consumes to the running totals in ``used``, if it matches the ResourceQuota's scopes.
 
     Only keys that are already in ``used`` are updated. ``resource`` is the object's resource, such as ``pods``.
     """
-    if in_scope(quota, resource, obj, kube):
-        add_lists(used, {name: value for name, value in usage_of(resource, obj).items() if name in used})
+    if in_scope(quota, resource, consumer.obj, kube):
+        add_lists(used, {name: value for name, value in consumer.usage(resource).items() if name in used})
 
 
 def _unspecified_resources(spec: JsonObject, tracked: list[str]) -> Iterator[str]:

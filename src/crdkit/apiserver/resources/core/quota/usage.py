@@ -23,8 +23,8 @@ from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 
 _COUNTED_BY_PLURAL: Final = ("configmaps", "replicationcontrollers", "resourcequotas", "secrets")
 _STORAGE_CLASS: Final = ".storageclass.storage.k8s.io/"
-_DEVICE_CLASS: Final = ".deviceclass.resource.k8s.io/devices"
-_RESOURCE_CLAIMS: Final = "resourceclaims.resource.k8s.io"
+DEVICES_SUFFIX: Final = ".deviceclass.resource.k8s.io/devices"
+RESOURCE_CLAIMS: Final = "resourceclaims.resource.k8s.io"
 _MAX_DEVICES: Final = 32
 
 
@@ -39,8 +39,8 @@ def consumer_of(name: str) -> str | None:
         return "services"
     if name.rpartition(_STORAGE_CLASS)[2] in ("persistentvolumeclaims", "requests.storage"):
         return "persistentvolumeclaims"
-    if name.endswith(_DEVICE_CLASS):
-        return _RESOURCE_CLAIMS
+    if name.endswith(DEVICES_SUFFIX):
+        return RESOURCE_CLAIMS
     is_compute = name.startswith(("requests.", HUGE_PAGES)) or name.removeprefix("limits.") in COMPUTE_RESOURCES
     return "pods" if is_compute else None
 
@@ -85,14 +85,14 @@ def _claim_usage(claim: JsonObject) -> ResourceList:
     return usage
 
 
-def _device_usage(claim: JsonObject) -> ResourceList:
+def device_usage(claim: JsonObject) -> ResourceList:
     """Return a ResourceClaim's quota usage: for each DeviceClass, the largest number of devices that it could get."""
     usage: ResourceList = {}
     for request in claim["spec"]["devices"].get("requests") or ():
         largest: ResourceList = {}
         for option in [request["exactly"]] if "exactly" in request else request.get("firstAvailable", ()):
             count = _MAX_DEVICES if option.get("allocationMode") == "All" else option.get("count", 1)
-            max_lists(largest, {option["deviceClassName"] + _DEVICE_CLASS: str(count)})
+            max_lists(largest, {option["deviceClassName"] + DEVICES_SUFFIX: str(count)})
         add_lists(usage, largest)
     return usage
 
@@ -101,5 +101,5 @@ _USAGE: Final[Mapping[str, Callable[[JsonObject], ResourceList]]] = {
     "pods": _pod_usage,
     "services": _service_usage,
     "persistentvolumeclaims": _claim_usage,
-    _RESOURCE_CLAIMS: _device_usage,
+    RESOURCE_CLAIMS: device_usage,
 }
