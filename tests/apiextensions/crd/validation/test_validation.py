@@ -402,19 +402,25 @@ def test_defaults_require_pruning_to_be_enabled():
     )
 
 
-def test_a_default_is_normalized_in_each_version_that_shares_the_schema():
-    def schema(metadata):
-        embedded = {
-            "type": "object",
-            "x-kubernetes-embedded-resource": True,
-            "x-kubernetes-preserve-unknown-fields": True,
-        }
-        default = {"apiVersion": "a/v1", "kind": "A", "metadata": metadata}
-        return {"openAPIV3Schema": {"type": "object", "properties": {"spec": embedded | {"default": default}}}}
+def embedded_default(metadata):
+    embedded = {"type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True}
+    default = {"apiVersion": "a/v1", "kind": "A", "metadata": metadata}
+    return {"openAPIV3Schema": {"type": "object", "properties": {"spec": embedded | {"default": default}}}}
 
+
+def test_a_default_is_normalized_in_each_version_that_shares_the_schema():
     crd = created(widget())
     versions = crd["spec"]["versions"]
-    versions[0]["schema"] = schema({"name": "a", "labels": {}})
+    versions[0]["schema"] = embedded_default({"name": "a", "labels": {}})
     versions.append(deep_copy(versions[0]) | {"name": "v2", "storage": False})
     assert validation.validate_create(crd, kube=V1_36) == []
-    assert [entry["schema"] for entry in versions] == [schema({"name": "a"})] * 2
+    assert [entry["schema"] for entry in versions] == [embedded_default({"name": "a"})] * 2
+
+
+def test_schemas_may_not_differ_only_in_what_normalization_removes():
+    crd = created(widget())
+    versions = crd["spec"]["versions"]
+    versions[0]["schema"] = embedded_default({"name": "a", "labels": {}})
+    versions.append(versions[0] | {"name": "v2", "storage": False, "schema": embedded_default({"name": "a"})})
+    (error,) = validation.validate_create(crd, kube=V1_36)
+    assert error.detail.startswith("per-version schemas may not all be set to identical values")

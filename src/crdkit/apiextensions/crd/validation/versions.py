@@ -19,6 +19,7 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_equal
 
 
 def check_schemas_present(spec: JsonObject, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
@@ -41,6 +42,12 @@ def check_versions(spec: InternalSpec, at: FieldPath, options: ValidationOptions
     versions, path = spec.versions or [], at / "versions"
     for index, version in enumerate(versions):
         yield from _check_version(version, path.index(index), options, status=spec.has_status(version))
+    schemas = [version.get("schema") for version in versions]
+    if any(schemas) and all(deep_equal(schema, schemas[0]) for schema in schemas[1:]):
+        # The schemas differed until their validation normalized the metadata in their defaults.
+        detail = "per-version schemas may not all be set to identical values"
+        detail += " (top-level validation should be used instead)"
+        yield errors.invalid(path, versions_struct(spec.versions), detail)
     if len({version["name"] for version in versions}) < len(versions):
         yield errors.invalid(path, versions_struct(spec.versions), "must contain unique version names")
     if sum(version["storage"] for version in versions) != 1:
