@@ -95,6 +95,10 @@ differential-gitops: $(STAMP) ## Give small repositories to crdkit, Argo CD, Flu
 	PATH='$(TOOLS)/gitops/bin':"$$PATH" unshare --map-root-user --net \
 		sh -c 'ip link set lo up && $(BIN)/python -m scripts.gitops $(GITOPS)'
 
+.PHONY: conformance
+conformance: $(STAMP) tools ## Run Kubernetes' conformance specs of KUBE against crdkit; pass options as CONFORMANCE="--focus Watchers"
+	$(BIN)/python -m scripts.conformance $(KUBE) $(CONFORMANCE)
+
 soak: $(STAMP) tools ## Run the long memory, watch, failover and power-loss tests (about an hour)
 	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/history
 
@@ -122,7 +126,7 @@ tools: ## Install the programs that the checks use, such as kubectl, Helm and et
 	scripts/install-tools '$(TOOLS)'
 
 lint-workflows: ## Check the GitHub workflows and the shell scripts; needs actionlint and shellcheck
-	shellcheck .ci/run scripts/install-tools scripts/make-venv scripts/test-on-wine && actionlint
+	shellcheck .ci/run scripts/install-tools scripts/make-venv scripts/test-on-wine scripts/conformance/entrypoint.sh && actionlint
 
 dist: $(STAMP) ## Build the sdist, build the wheel from it, and check both
 	rm -rf dist

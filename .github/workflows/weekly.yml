@@ -18,6 +18,7 @@ jobs:
         include:
           - {python: "3.14", make: test-newest}
           - {python: "3.11", make: tools compat}
+          - {python: "3.11", make: conformance}
           - {python: "3.11", make: differential}
           - {python: "3.11", make: differential-gitops}
           - {python: "3.11", make: fuzz}
@@ -32,7 +33,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # Ubuntu 24.04 restricts unprivileged user namespaces, which differential-gitops needs.
+      # Ubuntu 24.04 restricts unprivileged user namespaces, which conformance and differential-gitops need.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make ${{ matrix.make }}
 

@@ -95,6 +95,7 @@ def _copy_module(query: str, target: Path) -> None:
 def build(release: str, sources: list[str], output: Path) -> None:
     """Build a program with the modules of a release. ``sources`` are one import path, or the paths of Go files.
 
+    An output whose name ends in ``.test`` gets the package's tests. Go reports no progress for such a build.
     Exits with Go's message if that fails. Go's own cache lets an interrupted build continue.
     """
     directory = workspace(release)
@@ -103,7 +104,8 @@ def build(release: str, sources: list[str], output: Path) -> None:
     output.parent.mkdir(parents=True, exist_ok=True)
     partial = output.with_name(f"{output.name}.{os.getpid()}")
     flags = ["-v", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", f"-ldflags={_linker_flags(release)}"]
-    command = ["go", "build", *flags, "-o", partial, *sources]
+    action = ["test", "-c", "-vet=off"] if output.suffix == ".test" else ["build"]
+    command = ["go", *action, *flags, "-o", partial, *sources]
     lines = []
     reported = time.monotonic()
     with subprocess.Popen(command, cwd=directory, env=_environment(), stderr=subprocess.PIPE, text=True) as process:

@@ -1,4 +1,4 @@
-"""Provides the programs of a release's control plane, from the cache, from conda-forge or by building them."""
+"""Provides the programs of a release's control plane and tests, from the cache or conda-forge, or builds them."""
 
 from __future__ import annotations
 
@@ -17,6 +17,12 @@ PACKAGES: Final = {
     "etcd": "go.etcd.io/etcd/server/v3",
 }
 """The Go package of each program. etcd has the version that the release depends on."""
+_TEST_PACKAGES: Final = {
+    "agnhost": "k8s.io/kubernetes/test/images/agnhost",
+    "e2e.test": "k8s.io/kubernetes/test/e2e",
+    "kubectl": "k8s.io/kubernetes/cmd/kubectl",
+}
+"""The Go package of each program of the end-to-end suite."""
 
 
 def program(release: str | None, name: str) -> Path:
@@ -33,7 +39,7 @@ def program(release: str | None, name: str) -> Path:
     if not path.exists() and name in _KUBERNETES_PROGRAMS:
         _install_if_packaged(release, path.parent)
     if not path.exists():
-        modules.build(release, [PACKAGES[name]], path)
+        modules.build(release, [(PACKAGES | _TEST_PACKAGES)[name]], path)
     return path
 
 

@@ -1,0 +1,1 @@
+"""Runs the specs of Kubernetes' end-to-end suite against crdkit's simulated cluster."""

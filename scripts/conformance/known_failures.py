@@ -1,0 +1,37 @@
+"""The specs that crdkit does not pass, including some that are not conformance specs."""
+
+from __future__ import annotations
+
+from typing import Final
+
+_EXPIRATION: Final = "Projected PodCertificate MaxExpirationSeconds validations should issue certificate with"
+_TITLES_BY_REASON: Final = {
+    "It needs the image of the sample API server.": (
+        "Aggregator Should be able to support the 1.17 Sample API Server using the current Aggregator",
+        "OpenAPIV3 should contain OpenAPI V3 for Aggregated APIServer",
+    ),
+    "It needs the files that the nautilus image serves.": (
+        "Kubectl client Update Demo should create and stop a replication controller",
+        "Kubectl client Update Demo should scale a replication controller",
+    ),
+    "It keeps a file in a hostPath volume, which is an empty directory for each pod.": (
+        "Job should run a job to completion when tasks sometimes fail and are not locally restarted",
+    ),
+    "A podCertificate projection is not simulated.": (
+        f"{_EXPIRATION} default life time (24h) when MaxExpirationSeconds is not set",
+        f"{_EXPIRATION} specified duration (1h) when MaxExpirationSeconds is set",
+        "Projected PodCertificate should allow server and client pods to establish an mTLS connection",
+        "Projected PodCertificate should honor UserAnnotations for SPIFFE URI path",
+    ),
+    "A program's standard input is not simulated.": (
+        "Kubectl client Simple pod should support inline execution and attach",
+        "Kubectl client Simple pod should support inline execution and attach with websockets or fallback to spdy",
+    ),
+    "API Priority and Fairness is not enforced.": (
+        "API priority and fairness should ensure that requests can be classified by adding FlowSchema and "
+        "PriorityLevelConfiguration",
+    ),
+    "It expects the names of kube-apiserver's own health checks.": ("health handlers should contain necessary checks",),
+}
+KNOWN_FAILURES: Final = {title: reason for reason, titles in _TITLES_BY_REASON.items() for title in titles}
+"""The reason for each failure, by the spec's name without its labels."""
