@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 _EXPIRATION: Final = "Projected PodCertificate MaxExpirationSeconds validations should issue certificate with"
+_FAIRNESS: Final = "API priority and fairness should ensure that requests"
 _TITLES_BY_REASON: Final = {
     "It needs the image of the sample API server.": (
         "Aggregator Should be able to support the 1.17 Sample API Server using the current Aggregator",
@@ -28,8 +29,11 @@ _TITLES_BY_REASON: Final = {
         "Kubectl client Simple pod should support inline execution and attach with websockets or fallback to spdy",
     ),
     "API Priority and Fairness is not enforced.": (
-        "API priority and fairness should ensure that requests can be classified by adding FlowSchema and "
-        "PriorityLevelConfiguration",
+        f"{_FAIRNESS} can be classified by adding FlowSchema and PriorityLevelConfiguration",
+    ),
+    "The suite always skips it.": (
+        f"{_FAIRNESS} can't be drowned out (fairness)",
+        f"{_FAIRNESS} can't be drowned out (priority)",
     ),
     "It expects the names of kube-apiserver's own health checks.": ("health handlers should contain necessary checks",),
 }
