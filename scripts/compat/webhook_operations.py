@@ -31,7 +31,8 @@ OMITTED = "-"
 def build_response(url_path: str, review: dict[str, Any]) -> WebhookResponse:
     """Return the response to a ConversionReview or AdmissionReview that was sent to a URL path."""
     escaped = filter(None, url_path.partition("?")[0].split("/"))
-    segments = (unquote(segment).replace("~1", "/").replace("~0", "~") for segment in escaped)
+    # Since 1.38, kube-apiserver escapes the path twice.
+    segments = (unquote(unquote(segment)).replace("~1", "/").replace("~0", "~") for segment in escaped)
     response = {"convert": Conversion, "admit": Admission}[next(segments)](review)
     with suppress(_ConditionNotMet):
         for name in segments:

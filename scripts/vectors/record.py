@@ -6,6 +6,7 @@ import json
 import re
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final
@@ -17,6 +18,8 @@ from scripts.vectors import conformance, files
 from scripts.vectors.files import Result, Vector
 
 _RECORDER: Final = Path(__file__).resolve().with_name("recorder")
+_CEL_GO: Final = "cel.dev/cel-go"
+_EARLIER_CEL_GO: Final = "github.com/google/cel-go"
 
 
 def record(release: str) -> list[str]:
@@ -24,11 +27,23 @@ def record(release: str) -> list[str]:
     if not CEL_CONFORMANCE.is_dir():
         sys.exit("CEL's conformance suite is missing; make tools downloads it")
     program = modules.CACHE / release / "bin" / "cel-recorder"
-    modules.build(release, sorted(map(str, _RECORDER.glob("*.go"))), program)
+    _build(release, program)
     _update_conformance_ids()
     results = {path: _run(program, files.load(path)) for path in sorted(files.DATA.glob("*.jsonl"))}
     versions = files.recorded_versions()
     return [change for path in results for change in save(path, results[path], releases.minor(release), versions)]
+
+
+def _build(release: str, program: Path) -> None:
+    """Build the recorder with the path under which a release imports cel-go."""
+    has_moved = _CEL_GO in (modules.workspace(release) / "go.mod").read_text(encoding="utf-8")
+    with tempfile.TemporaryDirectory() as directory:
+        for path in _RECORDER.glob("*.go"):
+            source = path.read_text(encoding="utf-8")
+            if not has_moved:
+                source = source.replace(_CEL_GO, _EARLIER_CEL_GO)
+            Path(directory, path.name).write_text(source, encoding="utf-8")
+        modules.build(release, sorted(map(str, Path(directory).iterdir())), program)
 
 
 def _update_conformance_ids() -> None:

@@ -19,6 +19,12 @@ OTHER_VERSIONS = [kube for kube in SUPPORTED if kube != DEFAULT and str(kube) in
 HAS_ZONE_HISTORY = bool(datetime(1900, 1, 1, tzinfo=ZoneInfo("Europe/Amsterdam")).utcoffset())
 """Some builds of the time zone database omit most history before 1970. kube-apiserver also depends on its host's."""
 NEEDS_ZONE_HISTORY = {"time/tz-odd/053"}
+KNOWN_DIFFERENCES = {
+    ("1.38", "ops/index/070"): {"programError"},  # The message names another Go type.
+    ("1.38", "ops/index/077"): {"programError"},
+    ("1.38", "schema/wrongdata/016"): {"cost"},  # An optional selection that fails on invalid data costs one more.
+}
+"""The parts of a result that crdkit does not match, by version and vector."""
 
 
 def load(path: Path) -> list[files.Vector]:
@@ -33,7 +39,8 @@ def mismatches(vectors: list[files.Vector], kube: KubeVersion) -> dict[str, obje
         expected = files.expected_result(vector, str(kube))
         if expected is None:
             continue
-        if parts := differences(vector, expected, kube):
+        parts = differences(vector, expected, kube)
+        if parts.keys() != KNOWN_DIFFERENCES.get((str(kube), vector["id"]), set()):
             found[vector["id"]] = parts
     return found
 

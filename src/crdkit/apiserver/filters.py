@@ -7,7 +7,9 @@ from typing import Final, Protocol
 
 from crdkit.apimachinery.gocompat import duration, json
 from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import (
+    PageNotFound,
     PlainTextError,
     StatusError,
     bad_request,
@@ -134,6 +136,8 @@ async def exception_response(request: HttpRequest, error: Exception) -> HttpResp
     match error:
         case StatusError():
             status = error
+        case PageNotFound() if request.kube.has(Feature.UNKNOWN_PATH_STATUS):
+            status = StatusError(failure(error.code, "NotFound", error.body.strip()))
         case PlainTextError():
             return text_response(error.body, error.code)
         case StorageError():

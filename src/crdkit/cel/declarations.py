@@ -90,12 +90,8 @@ class Function:
 class Library:
     """A set of CEL functions, macros and type names that are enabled together, such as Kubernetes' URL library."""
 
-    def __init__(self, name: str, *, quoted_field_names: bool = False, strict_scopes: bool = False) -> None:
+    def __init__(self, name: str) -> None:
         self.name = name
-        self.quoted_field_names = quoted_field_names
-        """Whether the library enables the syntax for field names in backticks."""
-        self.strict_scopes = strict_scopes
-        """Whether the library makes a loop variable hide qualified names, and a leading dot skip loop variables."""
         self.functions: dict[str, Function] = {}
         self.macros: list[Macro] = []
         self.types: list[Type] = []

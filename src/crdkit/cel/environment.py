@@ -6,6 +6,7 @@ import functools
 from collections.abc import Iterable, Mapping
 from typing import Final
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel import stdlib
@@ -36,6 +37,7 @@ class Expression:
 
     checked: Checked
     functions: Mapping[str, Function]
+    kube: KubeVersion
 
     @property
     def type(self) -> Type:
@@ -61,25 +63,27 @@ class Expression:
 
         ``sizes`` supplies the maximum lengths of the strings, lists and maps that it reads, usually from a schema.
         """
-        return estimate(self.checked, self.functions, sizes)
+        return estimate(self.checked, self.functions, sizes, self.kube)
 
     def program(self) -> Program:
         """Prepare the expression for evaluation.
 
         Raises `ProgramError` if a constant part fails, as ``int('x')`` does.
         """
-        return plan(self.checked, self.functions)
+        return plan(self.checked, self.functions, self.kube)
 
 
 class Environment:
-    """Compiles CEL expressions that may use the standard functions and those of the given ``libraries``."""
+    """Compiles CEL expressions that may use the standard functions and those of the given ``libraries``.
 
-    def __init__(self, libraries: Iterable[Library]) -> None:
+    ``kube`` is the server's version, which decides the details of the language and of its costs.
+    """
+
+    def __init__(self, libraries: Iterable[Library], kube: KubeVersion) -> None:
+        self._kube = kube
         self._functions: dict[str, Function] = {}
         self._macros: dict[tuple[str, int, bool], Macro] = {}
         self._types: dict[str, Type] = dict(_TYPE_NAMES)
-        self._quoted_field_names = False
-        self._strict_scopes = False
         for library in (*stdlib.LIBRARIES, *libraries):
             self._add(library)
 
@@ -89,18 +93,16 @@ class Environment:
             self._functions[name] = function if known is None else known.merged(function)
         self._macros |= {macro.key: macro for macro in library.macros}
         self._types |= {type_.name: type_ for type_ in library.types}
-        if library.quoted_field_names:
-            self._quoted_field_names = True
-        if library.strict_scopes:
-            self._strict_scopes = True
 
     def compile(self, source: str, variables: Mapping[str, Type], provider: TypeProvider | None = None) -> Expression:
         """Parse and type-check a CEL expression. Raises `CompileError`.
 
         ``variables`` gives the type of each variable, and ``provider`` the fields of the object types among them.
         """
-        parsed = parse(source, self._macros, quoted_field_names=self._quoted_field_names)
-        declarations = Declarations(self._functions, self._types, variables, provider or NoTypes(), self._strict_scopes)
+        parsed = parse(source, self._macros, quoted_field_names=self._kube.has(Feature.CEL_QUOTED_FIELD_NAMES))
+        declarations = Declarations(
+            self._functions, self._types, variables, provider or NoTypes(), self._macros, self._kube
+        )
         try:
             checked = check(parsed, declarations)
             issues = checked.issues or check_literals(checked, self._functions)
@@ -108,7 +110,7 @@ class Environment:
             issues = [Issue(NO_LOCATION, "the types in the expression are too complex")]
         if issues:
             raise CompileError(parsed.source.report(issues))
-        return Expression(checked, self._functions)
+        return Expression(checked, self._functions, self._kube)
 
 
 @functools.cache
@@ -119,10 +121,4 @@ def environment(version: KubeVersion, *, stored: bool = False) -> Environment:
     ``stored`` for expressions that are already in the cluster, which may use all of them.
     """
     known = version if stored else version.previous
-    return _environment(tuple(libraries(known, version)))
-
-
-@functools.cache
-def _environment(libraries: tuple[Library, ...]) -> Environment:
-    """Return a CEL compiler for the given function libraries, cached so that Kubernetes versions can share it."""
-    return Environment(libraries)
+    return Environment(libraries(known, version), version)

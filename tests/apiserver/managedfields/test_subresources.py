@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
+from crdkit.apimachinery.meta.version import DEFAULT, V1_33, V1_36, KubeVersion
 from crdkit.apiserver.managedfields.scale import ScaleFieldManager, ScaleHandler
 from tests.support.apiserver.field_managers import SIZES, Scenario, entry, rejection, run
 
@@ -77,7 +77,7 @@ REPLICAS: Any = {"f:spec": {"f:replicas": {}}}
 
 @pytest.fixture
 def handler() -> ScaleHandler:
-    return ScaleHandler("g/v1", {"g/v1": ".spec.replicas", "g/v2": ".spec.replicas"})
+    return ScaleHandler("g/v1", {"g/v1": ".spec.replicas", "g/v2": ".spec.replicas"}, DEFAULT)
 
 
 def scale(replicas: int, managed: Any = None) -> Any:

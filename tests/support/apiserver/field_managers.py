@@ -195,7 +195,7 @@ def rejection(work: Callable[[], None]) -> tuple[int, str]:
 
 def managers_of(*entries_: Json) -> list[Json]:
     """Return entries in their stored form."""
-    return entries.encode(entries.decode(entries_))
+    return entries.encode(entries.decode(entries_), DEFAULT)
 
 
 def entry(

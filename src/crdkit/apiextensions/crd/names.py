@@ -9,7 +9,9 @@ from crdkit.apiextensions.crd.conditions import Condition, has_condition, with_c
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.errors import join_messages
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 
 _ACCEPTED: Final = Condition("NamesAccepted", "True", "NoConflicts", "no conflicts found")
 _NOT_ACCEPTED: Final = Condition("Established", "False", "NotAccepted", "not all names are accepted")
@@ -21,14 +23,15 @@ _NAMESPACES: Final = (
 """The sets of fields whose names can conflict with each other, and the condition reason for each field."""
 
 
-def accept_names(crd: JsonObject, stored: Iterable[JsonObject], now: str) -> JsonObject | None:
+def accept_names(crd: JsonObject, stored: Iterable[JsonObject], now: str, kube: KubeVersion) -> JsonObject | None:
     """Accept those of a CRD's ``spec.names`` that no other CRD in its API group uses.
 
     ``stored`` must include every CRD of the group. Returns a copy of ``crd`` with updated ``status.acceptedNames``
     and conditions. Returns None if the requested names are already the accepted ones, or if nothing would change.
     """
     requested, current = _normalize(crd["spec"]["names"]), _normalize(crd["status"]["acceptedNames"])
-    if requested == current:
+    needs_condition = kube.has(Feature.NAMES_ACCEPTED_RESTORED) and not is_true(crd, "NamesAccepted")
+    if requested == current and not needs_condition:
         return None
     in_group = [other["status"]["acceptedNames"] for other in stored if other["spec"]["group"] == crd["spec"]["group"]]
     accepted, condition = _resolve_conflicts(requested, current, in_group)

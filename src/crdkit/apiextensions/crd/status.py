@@ -31,7 +31,7 @@ def next_status(crd: JsonObject, group: Iterable[JsonObject], now: str, kube: Ku
     stored CRDs of the same API group, including this one.
     """
     return (
-        accept_names(crd, group, now)
+        accept_names(crd, group, now, kube)
         or _set_condition(crd, _established_condition(crd), now)
         or _set_condition(crd, approval_condition(crd), now)
         or _update_non_structural(crd, now, kube)

@@ -86,9 +86,10 @@ class EmbeddedResources:
             metadata = {"name": _PLACEHOLDER_NAME, **decode_metadata(value, self._kube).value}
         except DecodeError as error:
             return [errors.invalid(at, value, str(error))]
-        return objectmeta.check_create(
+        found = objectmeta.check_create(
             metadata, at, namespaced="namespace" in metadata, name_check=names.path_segment, kube=self._kube
         )
+        return objectmeta.with_declared_errors(found, at, self._kube)
 
 
 def _type_field_error(field: str, value: Json) -> str | None:

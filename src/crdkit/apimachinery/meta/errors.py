@@ -29,6 +29,8 @@ class ErrorKind(enum.Enum):
     FORBIDDEN = ("FieldValueForbidden", "Forbidden")
     TOO_LONG = ("FieldValueTooLong", "Too long")
     TOO_MANY = ("FieldValueTooMany", "Too many")
+    TOO_SHORT = ("FieldValueTooShort", "Too short")
+    TOO_FEW = ("FieldValueTooFew", "Too few")
     INTERNAL = ("InternalError", "Internal error")
     TYPE_INVALID = ("FieldValueTypeInvalid", "Invalid value")
 
@@ -45,7 +47,13 @@ OMITTED: Final = _Omitted.OMITTED
 """A value that is left out of the message."""
 WHOLE_OBJECT: Final = "<nil>"
 """What a StatusCause has as its field if the error is about the whole object."""
-_WITHOUT_VALUE: Final = (ErrorKind.REQUIRED, ErrorKind.FORBIDDEN, ErrorKind.TOO_LONG, ErrorKind.INTERNAL)
+_WITHOUT_VALUE: Final = (
+    ErrorKind.REQUIRED,
+    ErrorKind.FORBIDDEN,
+    ErrorKind.TOO_LONG,
+    ErrorKind.TOO_SHORT,
+    ErrorKind.INTERNAL,
+)
 
 
 @record(kw_only=True)
@@ -227,3 +235,14 @@ def too_many(path: FieldPath, count: int, limit: int, kube: KubeVersion) -> Fiel
 
 class ConversionFailed(Exception):
     """An object could not be converted to another API version. The message matches kube-apiserver's."""
+
+
+def too_short(path: FieldPath, value: str, minimum: int, kube: KubeVersion) -> FieldError:
+    """Return an error for a string with fewer than ``minimum`` characters."""
+    detail = f"must be at least {minimum} {_plural(minimum, 'character', kube)}"
+    return FieldError(ErrorKind.TOO_SHORT, path, value, detail)
+
+
+def too_few(path: FieldPath, count: int, minimum: int, kube: KubeVersion) -> FieldError:
+    """Return an error for a list or an object with fewer than ``minimum`` items."""
+    return FieldError(ErrorKind.TOO_FEW, path, count, f"must have at least {minimum} {_plural(minimum, 'item', kube)}")

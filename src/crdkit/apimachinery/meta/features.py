@@ -47,6 +47,9 @@ class Feature(enum.Enum):
     INDEXED_OWNER_ERRORS = "1.37", "Owner reference errors have an index and report empty fields as required."
     REQUIRED_CONDITION_FIELDS = "1.37", "Conditions report empty fields as required, and duplicates by item."
     DECLARATIVE_ERRORS = "1.37", "Errors of built-in kinds are not repeated, and some are reworded and listed last."
+    DECLARATIVE_METADATA_ERRORS = "1.38", "Some errors in metadata and conditions are reworded and listed last."
+    JSON_ERRORS_NAME_ITEMS = "1.38", "The error for an operation of a JSON Patch that is no object has its index."
+    TOO_FEW_ERRORS = "1.38", 'minItems and minProperties give "Too few", and minLength gives "Too short".'
     UPDATES_VALIDATED_ONCE = "1.35", "Updates of volume claims and several other kinds list each cause once."
     JSON_DIFFS = "1.34", "The error for a changed immutable spec has a unified diff of JSON."
     ALIGNED_INTERNAL_TYPES = "1.37", "Errors show the fields of pods and volumes where the public types have them."
@@ -54,6 +57,7 @@ class Feature(enum.Enum):
     ACCESS_REVIEW_UNION_ERRORS = "1.37", "An access review without exactly one request has an error at its spec."
 
     # CRDs and schemas
+    NAMES_ACCEPTED_RESTORED = "1.38", "A CRD whose NamesAccepted condition is not true gets its names checked again."
     CRD_OBSERVED_GENERATION = "1.36", "The observedGeneration in a CRD's status and conditions is kept."
     NAME_FORMATS = "1.35", "The string formats k8s-short-name and k8s-long-name are validated."
     TYPED_FORMATS = "1.36", "A format applies only to its own type, and numbers must fit their format."
@@ -89,10 +93,25 @@ class Feature(enum.Enum):
     CEL_STRICT_OPTIONALS = "1.37", "or and orValue fail on a value that is not optional; optional_type has a parameter."
     CEL_STRICT_SCOPES = "1.37", "A loop variable hides qualified names such as net.IP, and a leading dot skips it."
     CEL_STRICT_LIST_TYPES = "1.37", "Sets compare CEL values, and no set or map list equals a list with duplicates."
+    CEL_IS_MASK = "1.38", "The isMask function of a CIDR is available."
+    CEL_NAME_SUGGESTIONS = "1.38", "The error for an undeclared name suggests similar ones, and names no container."
+    CEL_REVISED_ESTIMATES = (
+        "1.38",
+        "Cost estimates count each selection, and bound types and the parts of URLs.",
+    )
+    CEL_ERRORS_SKIP_CALLS = "1.38", "An argument that fails ends its call, which then costs nothing."
+    CEL_ABSOLUTE_TYPE_NAMES = "1.38", "A type can be named with a leading dot where a loop variable hides it."
+    CEL_UNORDERED_NAN = "1.38", "An ordering operator gives false for NaN instead of an error."
+    CEL_FULL_INT64_QUANTITIES = "1.38", "A quantity with 19 digits is an integer if it fits into an int64."
     STRICT_URL_PORTS = "1.36", "A URL's host may contain only one colon (Go 1.26)."
     STRICT_URL_BRACKETS = "1.33.6 1.34.2", "Brackets in a URL's host may enclose only an IPv6 address (Go 1.24.8)."
 
     # Requests
+    UNKNOWN_PATH_STATUS = "1.38", "The 404 for an unknown path is a Status instead of plain text."
+    DELETION_RESOURCE_VERSION = "1.38", "The response to a deletion has the resourceVersion of that deletion."
+    WRITES_READ_CACHE = "1.38", "Gets and writes read from the watch cache, whose keys lack the storage prefix."
+    INVALID_GET_VERSION_REJECTED = "1.38", "A get with a malformed resourceVersion is 422 instead of 500."
+    SHARDING = "1.38", "A shardSelector filters lists and watches."
     OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
     WATCH_LIST = "1.34", "Watches support sendInitialEvents, and default to it without a resourceVersion."
     API_SERVICE_ENDPOINT_SLICES = "1.34", "An APIService's availability depends on EndpointSlices, not Endpoints."
@@ -207,6 +226,7 @@ class Feature(enum.Enum):
     SLICE_POOL_SELECTOR = "1.37", "ResourceSlices can be selected by spec.pool.name."
 
     # Server-side apply
+    UNESCAPED_FIELD_KEYS = "1.38", "The keys of list items in managedFields do not escape <, > and &."
     PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
     STATUS_RESETS_ALL_VERSIONS = "1.35", "The reset fields of /status cover managers of every CRD version."
     STATUS_RESETS_METADATA = "1.36", "Writers of a custom resource's /status do not own metadata fields."
@@ -215,6 +235,7 @@ class Feature(enum.Enum):
     FAILED_TRACKING_KEEPS_MANAGERS = "1.37", "An update whose ownership cannot be computed keeps the managedFields."
 
     # Admission and authorization
+    WEBHOOK_PATH_ESCAPED_TWICE = "1.38", "The path of a webhook's URL is escaped twice, so %20 is sent as %2520."
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
     WEBHOOKS_SKIP_REVIEWS = "1.37", "Admission webhooks are not called for token reviews and access reviews."
     AUDIT_ALL_POLICY_FAILURES = "1.37", "The audit annotation lists up to 50 failed validations instead of the first."
@@ -263,6 +284,7 @@ GATES: Final = {
     Feature.RESTART_ALL_CONTAINERS: "RestartAllContainersOnContainerExits",
     Feature.SELINUX_MOUNT_OPTION: "SELinuxMount",
     Feature.SERVICE_CIDR_IGNORES_STATUS: "ServiceCIDRStatusFieldWiping",
+    Feature.SHARDING: "ShardedListAndWatch",
     Feature.SPREAD_SELECTOR_MERGE: "MatchLabelKeysInPodTopologySpreadSelectorMerge",
     Feature.STRICT_IP_VALIDATION: "StrictIPCIDRValidation",
     Feature.UNSAFE_DELETION: "AllowUnsafeMalformedObjectDeletion",

@@ -120,8 +120,11 @@ class Quantity:
         return self._string
 
 
-def parse_quantity(string: str) -> Quantity:
-    """Parse a resource quantity such as ``500m`` or ``2Gi``. Raises `QuantityError` if it is malformed."""
+def parse_quantity(string: str, *, uses_full_int64: bool = False) -> Quantity:
+    """Parse a resource quantity such as ``500m`` or ``2Gi``. Raises `QuantityError` if it is malformed.
+
+    With ``uses_full_int64``, a number of 19 digits is held in an int64 if it fits.
+    """
     match = _QUANTITY.match(string)
     if match is None or not string:
         raise QuantityError(
@@ -139,6 +142,10 @@ def parse_quantity(string: str) -> Quantity:
     if is_short and scale >= _NANO and int(digits) * factor <= _MAX_INT:
         spelling = string if _keeps_spelling(digits, scale, format) else None
         return Quantity(int(sign + digits) * factor, scale, format, string=spelling)
+    if uses_full_int64 and format != BINARY_SI and len(digits) == _INT64_DIGITS + 1 and scale >= _NANO:
+        number = int(sign + digits)
+        if _MIN_INT <= number <= _MAX_INT:
+            return Quantity(number, scale, format)
     if not (zeros or whole or fraction) or len(digits) > _MAX_DIGITS:
         raise QuantityError("unable to parse numeric part of quantity")
     return _round_to_nanos(int(sign + digits) * factor, scale, format)

@@ -32,12 +32,19 @@ class StatusError(Exception):
 
 
 class PlainTextError(Exception):
-    """An HTTP error that is sent as plain text instead of as a Status object, such as ``404 page not found``."""
+    """An HTTP error that is sent as plain text instead of as a Status object."""
 
     def __init__(self, code: int, body: str) -> None:
         super().__init__(body)
         self.code = code
         self.body = body
+
+
+class PageNotFound(PlainTextError):
+    """The error for a path that nothing serves. Newer releases send it as a Status."""
+
+    def __init__(self) -> None:
+        super().__init__(404, "404 page not found\n")
 
 
 @record

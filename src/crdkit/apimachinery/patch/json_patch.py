@@ -41,17 +41,17 @@ def may_copy(data: bytes) -> bool:
     return b'"copy"' in data or b"\\u006" in data or b"\\u007" in data  # The letters may be escaped.
 
 
-def decode_patch(value: Json) -> list[JsonObject]:
+def decode_patch(value: Json, kube: KubeVersion) -> list[JsonObject]:
     """Check that a parsed request body is a list of JSON Patch operations, and return it. Raises `InvalidPatch`."""
     if value is None:
         return []
     if type(value) is not list:
         raise InvalidPatch(f"json: cannot unmarshal {json_type_name(value)} into Go value of type jsonpatch.Patch")
-    for operation in value:
+    for index, operation in enumerate(value):
         if operation is not None and type(operation) is not dict:
-            raise InvalidPatch(
-                f"json: cannot unmarshal {json_type_name(operation)} into Go value of type jsonpatch.Operation"
-            )
+            target = f"Patch.{index}" if kube.has(Feature.JSON_ERRORS_NAME_ITEMS) else "Go value"
+            found = json_type_name(operation)
+            raise InvalidPatch(f"json: cannot unmarshal {found} into {target} of type jsonpatch.Operation")
     return [operation or {} for operation in value]
 
 

@@ -48,7 +48,7 @@ class WebhookConverter:
 
     @cached_property
     def _client_config(self) -> ClientConfig:
-        return ClientConfig.parse(self._webhook["clientConfig"])
+        return ClientConfig.parse(self._webhook["clientConfig"], self._kube)
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         """Convert the object by webhook and record the call in the metrics. Raises `ConversionFailed`."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.apimachinery.meta.status import PlainTextError, StatusError, bad_request, failure
+from crdkit.apimachinery.meta.status import PageNotFound, StatusError, bad_request, failure
 from crdkit.apimachinery.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind
 from crdkit.apiserver.endpoints import negotiation
 from crdkit.apiserver.endpoints.messages import HttpRequest
@@ -54,11 +54,11 @@ class Router:
         self._route_custom(request, api_request)
         return Payload.CUSTOM
 
-    def not_found(self, path: str) -> StatusError | PlainTextError:
+    def not_found(self, path: str) -> StatusError | PageNotFound:
         """Return the 404 error for a path that does not exist."""
         if self._is_builtin(path):
             return StatusError(failure(404, "NotFound", "the server could not find the requested resource", {}))
-        return PlainTextError(404, "404 page not found\n")
+        return PageNotFound()
 
     def _is_builtin(self, path: str) -> bool:
         if path.startswith("/apis/"):

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final, NamedTuple, TypeAlias
 
-from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.elements import InvalidElement
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet
@@ -15,6 +17,8 @@ from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet
 APPLY: Final = "Apply"
 UPDATE: Final = "Update"
 _FIELDS_TYPE: Final = "FieldsV1"
+_UNESCAPED: Final = (b"<", b">", b"&", b"\xe2", rb"\\b", rb"\\f")
+"""What the JSON of a FieldsV1 tree may contain if `sets.unescaped` has changed it."""
 
 
 class InvalidManagedFields(ValueError):
@@ -71,8 +75,16 @@ def read(entries: Iterable[JsonObject]) -> ManagedFields:
         manager = ManagerId(
             entry.get("manager", ""), operation, "" if operation == APPLY else api_version, entry.get("subresource", "")
         )
-        managed[manager] = VersionedSet(entry.get("fieldsV1") or sets.EMPTY, api_version, entry.get("time") or "")
+        managed[manager] = VersionedSet(_canonical(entry.get("fieldsV1")), api_version, entry.get("time") or "")
     return managed
+
+
+def _canonical(fields: FieldSet | None) -> FieldSet:
+    """Return stored fields in the spelling of sets. Few need a change, and searching their JSON shows that quickly."""
+    if not fields:
+        return sets.EMPTY
+    data = json.encode_without_floats(fields)
+    return sets.decode(fields) if any(map(data.__contains__, _UNESCAPED)) else fields
 
 
 def decode(entries: Iterable[JsonObject]) -> ManagedFields:
@@ -95,12 +107,16 @@ def _canonical_entry(entry: JsonObject, index: int) -> JsonObject:
         raise InvalidManagedFields(f"error decoding set: {error}") from error
 
 
-def encode(managed: ManagedFields) -> list[JsonObject]:
+def encode(managed: ManagedFields, kube: KubeVersion) -> list[JsonObject]:
     """Return the JSON list for ``metadata.managedFields``, sorted as in kube-apiserver.
 
     The order is by operation, time, manager name, API version and subresource.
     """
-    return [_encode_entry(manager, owned) for manager, owned in sorted(managed.items(), key=_entry_order)]
+    result = [_encode_entry(manager, owned) for manager, owned in sorted(managed.items(), key=_entry_order)]
+    if kube.has(Feature.UNESCAPED_FIELD_KEYS) and rb"\\u" in json.encode_without_floats(result):
+        for entry in result:
+            entry["fieldsV1"] = sets.unescaped(entry["fieldsV1"])
+    return result
 
 
 def _entry_order(entry: tuple[ManagerId, VersionedSet]) -> tuple[str, ...]:

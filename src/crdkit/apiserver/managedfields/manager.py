@@ -54,6 +54,7 @@ class FieldManager:
         self.api_version: Final = api_version
         self.kind: Final = kind
         self.subresource: Final = subresource
+        self._kube = kube
         self._updater = Updater(versions, reset or {}, kube)
         self._keeps_entries_on_failure = kube.has(Feature.FAILED_TRACKING_KEEPS_MANAGERS)
         self._type = versions.merge_type(api_version)
@@ -69,7 +70,7 @@ class FieldManager:
             managed = self._updater.create(self._empty, obj, self._updater_id(manager), now)
         except InvalidListItem:
             return
-        _set_managed_fields(obj, managed)
+        _set_managed_fields(obj, managed, self._kube)
 
     async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str) -> None:
         """Set the managedFields of ``new`` so that ``manager`` owns the fields changed from the stored object ``live``.
@@ -84,7 +85,7 @@ class FieldManager:
         updated = await self._updated_entries(live, new, managed, manager, now)
         if updated is not None:
             cap_update_managers(updated)
-            _set_managed_fields(new, updated)
+            _set_managed_fields(new, updated, self._kube)
         elif self._keeps_entries_on_failure and (stored := live["metadata"].get("managedFields")):
             new["metadata"]["managedFields"] = stored
 
@@ -133,7 +134,7 @@ class FieldManager:
             reject_conflicts(conflicts, allowed=last_applied.allowed_conflicts(old) if is_kubectl else EMPTY)
 
         new = without_managed_fields(merged)
-        _set_managed_fields(new, managed)
+        _set_managed_fields(new, managed, self._kube)
         if is_kubectl:
             last_applied.update_annotation(new, config)
         return new
@@ -232,9 +233,9 @@ def _differing_content(obj: JsonObject, validated: JsonObject) -> JsonObject:
     return {name: value for name, value in obj.items() if name != "metadata" and value != validated.get(name)}
 
 
-def _set_managed_fields(obj: JsonObject, managed: ManagedFields) -> None:
+def _set_managed_fields(obj: JsonObject, managed: ManagedFields, kube: KubeVersion) -> None:
     if managed:
-        obj["metadata"]["managedFields"] = entries.encode(managed)
+        obj["metadata"]["managedFields"] = entries.encode(managed, kube)
 
 
 def _has_managed_fields(config: JsonObject) -> bool:

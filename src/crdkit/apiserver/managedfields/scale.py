@@ -66,7 +66,8 @@ class ScaleHandler:
     ``.spec.replicas``, or to None if that version has no /scale.
     """
 
-    def __init__(self, api_version: str, replica_paths: Mapping[str, str | None]) -> None:
+    def __init__(self, api_version: str, replica_paths: Mapping[str, str | None], kube: KubeVersion) -> None:
+        self._kube = kube
         self._api_version = api_version
         self._paths = {
             version: tuple(f"f:{name}" for name in scale_field(path)) if path else ()
@@ -83,7 +84,8 @@ class ScaleHandler:
                 manager: VersionedSet(sets.from_paths(_REPLICAS), _API_VERSION, owned.time)
                 for manager, owned in entries.read(parent).items()
                 if self._owns_replicas(owned)
-            }
+            },
+            self._kube,
         )
 
     def to_parent(self, parent: list[JsonObject], scale: list[JsonObject]) -> list[JsonObject]:
@@ -105,7 +107,7 @@ class ScaleHandler:
             if sets.has(owned.fields, _REPLICAS):
                 time = parent_entries[manager].time if manager in parent_entries else ""
                 result[manager] = VersionedSet(sets.from_paths(self._paths[self._api_version]), self._api_version, time)
-        return entries.encode(result)
+        return entries.encode(result, self._kube)
 
     def _owns_replicas(self, owned: VersionedSet) -> bool:
         path = self._paths.get(owned.api_version)

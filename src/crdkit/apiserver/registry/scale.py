@@ -40,7 +40,7 @@ class ScaleEndpoint(Endpoint, ABC):
     ) -> None:
         super().__init__(resource, codec, strategy, "scale")
         self.table = custom_table(_COLUMNS)
-        self._managed_fields = ScaleHandler(resource.info.api_version, replica_paths)
+        self._managed_fields = ScaleHandler(resource.info.api_version, replica_paths, resource.info.kube)
 
     @abstractmethod
     def read_scale(self, obj: JsonObject) -> tuple[int, int, str]:

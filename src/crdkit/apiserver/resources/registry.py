@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, Protocol, TypeAlias
 
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
+from crdkit.apimachinery.meta.status import PageNotFound, StatusError, bad_request, failure, not_found
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import MIGRATION, BuiltinKind, all_kinds
 from crdkit.apiserver.admission.admission import Admission
@@ -199,7 +199,7 @@ class Registry:
         """Route an authorized request to the handler for its resource and verb, and return the response.
 
         The request is retried if its CRD or namespace changes meanwhile. Raises `StatusError` for an API error, or
-        `PlainTextError` (404) for an unknown resource.
+        `PageNotFound` for an unknown resource.
         """
         if self.trace is None:
             return await self._handle(request)
@@ -245,12 +245,12 @@ class Registry:
     def route(self, request: Request) -> Endpoint:
         """Return the endpoint that serves a request, and add a warning to the request if its API is deprecated.
 
-        Raises `PlainTextError` (404) for an unknown resource, and `StatusError` for an unknown subresource (404) or
+        Raises `PageNotFound` for an unknown resource, and `StatusError` for an unknown subresource (404) or
         an unsupported verb (405).
         """
         resource = self.find(request.group, request.version, request.resource)
         if resource is None or not _matches_scope(resource.info, request):
-            raise PlainTextError(404, "404 page not found\n")
+            raise PageNotFound
         if warning := resource.main.strategy.deprecation_warning():
             request.warnings.append(warning)
         endpoint = resource.endpoint(request.subresource)

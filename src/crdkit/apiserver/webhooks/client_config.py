@@ -6,8 +6,10 @@ import base64
 import posixpath
 from typing import Final
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 
 DEFAULT_PORT: Final = 443
 
@@ -38,7 +40,7 @@ class ClientConfig:
     """The ``host:port`` of the Service, once it has been resolved."""
 
     @classmethod
-    def parse(cls, client_config: JsonObject) -> ClientConfig:
+    def parse(cls, client_config: JsonObject, kube: KubeVersion) -> ClientConfig:
         """Parse a validated ``clientConfig`` object."""
         bundle = base64.b64decode(client_config.get("caBundle") or "")
         bundle = bundle if bundle.strip() else b""
@@ -48,7 +50,8 @@ class ClientConfig:
         from crdkit.apimachinery.gocompat import net_url  # noqa: PLC0415 (start-up time)
 
         url = net_url.parse(client_config["url"], net_url.LENIENT)
-        return cls(url.host, _clean_path(net_url.Url(path=url.path).escaped_path), None, bundle)
+        path = url.escaped_path if kube.has(Feature.WEBHOOK_PATH_ESCAPED_TWICE) else url.path
+        return cls(url.host, _clean_path(net_url.Url(path=path).escaped_path), None, bundle)
 
     def url(self, timeout_seconds: float) -> str:
         """Return the request URL, which passes the timeout to the webhook."""

@@ -7,7 +7,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from typing import Final, cast
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.ast import (
     Call,
     Comprehension,
@@ -20,8 +22,10 @@ from crdkit.cel.ast import (
     ObjectLiteral,
     Select,
 )
+from crdkit.cel.checker.suggestions import similar_names
 from crdkit.cel.checker.unification import Substitutions, is_dyn, is_dyn_or_error, most_general, primitives_conflict
 from crdkit.cel.declarations import Function, Overload
+from crdkit.cel.parser.builder import Macros
 from crdkit.cel.parser.parser import Parsed
 from crdkit.cel.source import Issue
 from crdkit.cel.types import (
@@ -65,6 +69,10 @@ class Checked:
         return self.types[node.id]
 
 
+_OTHER_SUGGESTED: Final = ("in", "_in_", "list", "null_type", "google.protobuf.Duration", "google.protobuf.Timestamp")
+"""The former names of an operator, and the standard types that have no function or macro of the same name."""
+
+
 @record
 class Declarations:
     """The functions, types and variables that an expression may reference."""
@@ -73,8 +81,8 @@ class Declarations:
     types: Mapping[str, Type]
     variables: Mapping[str, Type]
     provider: TypeProvider
-    strict_scopes: bool
-    """Whether a loop variable hides qualified names, and a leading dot skips loop variables."""
+    macros: Macros
+    kube: KubeVersion
 
     def global_name(self, name: str) -> Type | None:
         """Return the type of a global identifier, which is a variable or a type name; None if it is undeclared."""
@@ -87,6 +95,13 @@ class Declarations:
     def named_type(self, name: str) -> Type | None:
         """Return the type with the given name, or None."""
         return self.types.get(name) or self.provider.find_type(name)
+
+    def suggestions(self, name: str) -> list[str]:
+        """Return the declared names that an error suggests for an undeclared one, if the release does that."""
+        if not self.kube.has(Feature.CEL_NAME_SUGGESTIONS):
+            return []
+        macros = (macro.name for macro in self.macros.values())
+        return similar_names(name, {*self.functions, *self.variables, *macros, *_OTHER_SUGGESTED})
 
 
 def check(parsed: Parsed, declarations: Declarations) -> Checked:
@@ -149,7 +164,8 @@ class _Checker:
     def _resolve(self, name: str) -> tuple[str, Type] | None:
         """Return the canonical name and the type of an identifier or qualified name, or None if it is undeclared."""
         unqualified = name.removeprefix(".")
-        if self._declarations.strict_scopes and self._local(unqualified.partition(".")[0]) is not None:
+        has_strict_scopes = self._declarations.kube.has(Feature.CEL_STRICT_SCOPES)
+        if has_strict_scopes and self._local(unqualified.partition(".")[0]) is not None:
             # The dot stays, so that the planner does not take the name for the loop variable.
             found = self._declarations.global_name(name) if name.startswith(".") else self._local(name)
             return None if found is None else (name, found)
@@ -166,6 +182,8 @@ class _Checker:
         if (names := _qualifiers(node)) is not None and (found := self._resolve(".".join(names))) is not None:
             name, self._types[node.id] = found
             return Ident(node.id, node.offset, name)
+        if names is not None and self._report_misspelling(node, names):
+            return node
         node.operand = self._check(node.operand)
         result = self._field(node, node.operand, node.field, optional=False)
         self._types[node.id] = BOOL if node.test_only else self._substitutions.resolve(result)
@@ -209,6 +227,8 @@ class _Checker:
             if (function := self._function(name)) is not None:
                 node.target, node.function = None, function.name
                 self._resolve_call(node, function)
+                return
+            if self._report_misspelling(node, [*names, node.function]):
                 return
         if node.target is not None:
             node.target = self._check(node.target)
@@ -395,7 +415,24 @@ class _Checker:
         self._report(node, f"expected type '{expected}' but found '{found}'")
 
     def _undeclared(self, node: Node, name: str) -> None:
-        self._report(node, f"undeclared reference to '{name}' (in container '')")
+        message = f"undeclared reference to '{name}'"
+        suggestions = self._declarations.suggestions(name)
+        if not self._declarations.kube.has(Feature.CEL_NAME_SUGGESTIONS):
+            message += " (in container '')"
+        elif suggestions and name not in suggestions:
+            message += f" (did you mean {' or '.join(map(repr, suggestions))}?)"
+        self._report(node, message)
+
+    def _report_misspelling(self, node: Node, names: Sequence[str]) -> bool:
+        """Report a qualified name as a whole if it resembles a declared one, and return whether it does."""
+        if any(self._resolve(".".join(names[:end])) for end in range(1, len(names))):
+            return False
+        name = ".".join(names)
+        if not self._declarations.suggestions(name):
+            return False
+        self._undeclared(node, name)
+        self._types[node.id] = ERROR
+        return True
 
     def _report(self, node: Node | FieldValue, message: str) -> None:
         self._issues.append(Issue(node.offset, message))

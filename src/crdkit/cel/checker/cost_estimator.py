@@ -12,7 +12,9 @@ from dataclasses import field
 from functools import reduce
 from typing import Any, Final, Protocol
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.ast import (
     ACCUMULATOR,
     Call,
@@ -26,13 +28,18 @@ from crdkit.cel.ast import (
     Select,
 )
 from crdkit.cel.checker.checker import Checked
-from crdkit.cel.costs import LIST_COST, MAP_COST, MAX_COST, OBJECT_COST, ONE, UNKNOWN, ZERO, Interval
+from crdkit.cel.costs import LIST_COST, MAP_COST, MAX_COST, OBJECT_COST, ONE, UNKNOWN, ZERO, Interval, string_cost
 from crdkit.cel.declarations import Function, Overload
 from crdkit.cel.types import Kind, Type, is_optional
 from crdkit.cel.values import size_of
 
 _SCALARS: Final = frozenset({Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.DURATION, Kind.TIMESTAMP})
 _SELECTABLE: Final = frozenset({Kind.MAP, Kind.OBJECT, Kind.PARAMETER})
+_KEEP_UNBOUNDED: Final = frozenset(
+    {"_+_", "bytes", "contains", "endsWith", "format", "matches", "startsWith", "string", "strings.quote"}
+)
+"""The functions whose revised estimate for a string of unknown length is unbounded, and not a tenth of that."""
+_ACCESSES: Final = ("_[_]", "_[?_]", "_?._")
 _EMPTY: Final = Interval(MAX_COST, 0)
 
 Path = tuple[str, ...]
@@ -45,9 +52,11 @@ class SizeHints(Protocol):
         """Return the minimum and maximum length of the value at a path like ``("self", "ports")``; None if unknown."""
 
 
-def estimate(checked: Checked, functions: Mapping[str, Function], hints: SizeHints | None) -> Interval:
+def estimate(
+    checked: Checked, functions: Mapping[str, Function], hints: SizeHints | None, kube: KubeVersion
+) -> Interval:
     """Return the minimum and maximum cost of evaluating an expression."""
-    return _Estimator(checked, functions, hints).cost(checked.root)
+    return _Estimator(checked, functions, hints, kube.has(Feature.CEL_REVISED_ESTIMATES)).cost(checked.root)
 
 
 @record
@@ -104,6 +113,8 @@ class _Estimator:
     checked: Checked
     functions: Mapping[str, Function]
     hints: SizeHints | None
+    is_revised: bool
+    """Whether the release has `Feature.CEL_REVISED_ESTIMATES`."""
     paths: dict[int, Path] = field(default_factory=dict)
     sizes: dict[int, Interval] = field(default_factory=dict)
     entries: dict[int, _EntrySizes] = field(default_factory=dict)
@@ -139,10 +150,12 @@ class _Estimator:
     def select(self, node: Select) -> Interval:
         cost = self.cost(node.operand)
         if node.test_only:
-            return cost
-        if self.checked.type(node.operand).kind in _SELECTABLE:
+            return cost.plus(_branch_cost(node.operand)) if self.is_revised else cost
+        if self.is_revised or self.checked.type(node.operand).kind in _SELECTABLE:
             cost = cost.plus(ONE)
-        self.paths[node.id] = (*self.path(node.operand), node.field)
+        path = self.path(node.operand)
+        if path or not self.is_revised:
+            self.paths[node.id] = (*path, node.field)
         return cost
 
     def call(self, node: Call) -> Interval:
@@ -208,7 +221,10 @@ class _Estimator:
         if node.function == "_+_" and overload.size is not None:
             self.merge_entry_sizes(node)
         size = None if overload.size is None else overload.size(arguments)
-        return rule.estimate(arguments).plus(_total(costs)), size
+        cost = rule.estimate(arguments)
+        if self.is_revised and node.function in _KEEP_UNBOUNDED and cost.high >= string_cost(MAX_COST):
+            cost = Interval(cost.low, MAX_COST)
+        return cost.plus(_total(costs)), size
 
     def conditional(
         self, node: Call, arguments: list[_Argument], costs: list[Interval]
@@ -265,7 +281,8 @@ class _Estimator:
             if size is not None:
                 self.sizes[node.id] = size
         elif isinstance(node.init, ListLiteral | MapLiteral):
-            self.sizes[node.id] = iterations
+            is_filter = self.is_revised and _is_conditional(node.step)
+            self.sizes[node.id] = Interval(0, iterations.high) if is_filter else iterations
             entries = self.known_entries(node.step)
             if entries is not None:
                 self.entries[node.id] = entries
@@ -305,10 +322,15 @@ class _Estimator:
         if self.hints and (size := self.hints.size_of(self.path(node))) is not None:
             self.sizes[node.id] = size
             return size
-        if _is_scalar(self.checked.type(node)):
+        if self.is_scalar(self.checked.type(node)):
             return ONE
         local = self.local(node.name) if isinstance(node, Ident) else None
         return None if local is None else local.size
+
+    def is_scalar(self, type_: Type) -> bool:
+        if is_optional(type_) and type_.parameters:
+            return self.is_scalar(type_.parameters[0])
+        return type_.kind in _SCALARS or (self.is_revised and type_.kind is Kind.TYPE)
 
     def known_entries(self, node: Node) -> _EntrySizes | None:
         if (entries := self.entries.get(node.id)) is not None:
@@ -362,7 +384,25 @@ def _literal_size(node: Node) -> Interval | None:
     return Interval.exactly(size_of(node.value)) if isinstance(node, Literal) else None
 
 
-def _is_scalar(type_: Type) -> bool:
-    if type_.kind in _SCALARS:
-        return True
-    return is_optional(type_) and bool(type_.parameters) and _is_scalar(type_.parameters[0])
+def _is_conditional(node: Node) -> bool:
+    return isinstance(node, Call) and node.function == "_?_:_"
+
+
+def _branch_cost(node: Node) -> Interval:
+    """Return what ``has((a ? b : c).field)`` costs more, for an operand whose branches are no variables or fields."""
+    while (operand := _accessed(node)) is not None:
+        node = operand
+    if not isinstance(node, Call) or not _is_conditional(node):
+        return ZERO
+    costs = []
+    for branch in node.arguments[1:]:
+        is_attribute = isinstance(branch, Ident) or _is_conditional(branch) or _accessed(branch) is not None
+        costs.append(_branch_cost(branch) if is_attribute else ONE)
+    return costs[0].union(costs[1])
+
+
+def _accessed(node: Node) -> Node | None:
+    """Return the operand of a field selection or an index, or None for any other expression."""
+    if isinstance(node, Select) and not node.test_only:
+        return node.operand
+    return node.arguments[0] if isinstance(node, Call) and node.function in _ACCESSES else None

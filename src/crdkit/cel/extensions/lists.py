@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from functools import cmp_to_key
 from typing import Final
 
@@ -18,6 +19,8 @@ from crdkit.cel.types import BYTES, DYN, INT, PRIMITIVES, STRING, Type, list_of,
 from crdkit.cel.values import LISTS, Value, overload_mismatch, size_of, type_of
 
 LIBRARY: Final = Library("cel.lib.ext.lists")
+REVISED_COSTS: Final = Library("cel.lib.ext.lists.revised")
+"""Overrides for Kubernetes versions in which a call that fails has only the base cost."""
 LEGACY_SIZES: Final = Library("cel.lib.ext.lists.legacy")
 """Overrides for Kubernetes versions that check neither the size of a range nor the depth in the cost of ``flatten``."""
 
@@ -256,3 +259,27 @@ def _sort_by(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> N
 
 
 LIBRARY.macros.append(Macro("sortBy", 2, True, _sort_by))
+
+
+def _revised_result_cost(_arguments: Sequence[Value], result: Value) -> int:
+    return _BASE_COST if isinstance(result, EvaluationError) else size_of(result) + _BASE_COST
+
+
+def _revised_flatten_cost(arguments: Sequence[Value], result: Value) -> int:
+    return _BASE_COST if _flatten_depth(arguments) < 0 else _flatten_cost(arguments, result)
+
+
+def _revised_flatten_estimate(site: CallSite) -> Interval:
+    is_negative = site[1].literal.__class__ is int and site[1].literal < 0
+    return _list_cost(float(MAX_COST), site[0].size) if is_negative else _estimate_flatten(site)
+
+
+def _declare_revised_costs() -> None:
+    for name in ("lists.range", "reverse", "slice"):
+        (overload,) = LIBRARY.functions[name].overloads
+        REVISED_COSTS.declare(name, replace(overload, cost=replace(overload.cost, actual=_revised_result_cost)))
+    with_depth = LIBRARY.functions["flatten"].overloads[-1]
+    REVISED_COSTS.declare("flatten", replace(with_depth, cost=Cost(_revised_flatten_estimate, _revised_flatten_cost)))
+
+
+_declare_revised_costs()

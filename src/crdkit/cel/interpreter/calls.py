@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Sequence
 
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.costs import CONSTANT, Cost
 from crdkit.cel.declarations import Function, Implementation, Overload
 from crdkit.cel.errors import EvaluationError, Panic
@@ -66,14 +69,27 @@ def runtime_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
     return Cost(cost.estimate, by_type) if function.type_costs else cost
 
 
-def call(impl: Implementation, cost: Cost, arguments: Sequence[Evaluator], *, variadic: bool) -> Evaluator:
-    """Return a function that evaluates the arguments of a CEL call, counts its ``cost`` and calls ``impl``.
+class OnError(enum.Enum):
+    """What a call still does after an argument has failed. This makes the total cost equal to cel-go's."""
 
-    If an argument fails, the later arguments are skipped, and a call with skipped arguments does not count ``cost``.
-    The exception is a non-variadic call with two arguments, such as ``a + b``, which always evaluates both. These
-    rules make the total cost equal to cel-go's.
-    """
-    is_binary = len(arguments) == 2 and not variadic
+    NOTHING = enum.auto()
+    CHARGE = enum.auto()
+    """It skips the later arguments, and counts its cost."""
+    CHARGE_IF_LAST = enum.auto()
+    """It skips the later arguments, and counts its cost only if there are none."""
+    EVALUATE_AND_CHARGE = enum.auto()
+    """It evaluates the later arguments, and counts its cost."""
+
+
+def on_error(function: str, arity: int, kube: KubeVersion, *, variadic: bool) -> OnError:
+    """Return what a call of a function with some number of arguments does after one of them has failed."""
+    if kube.has(Feature.CEL_ERRORS_SKIP_CALLS):
+        return OnError.CHARGE if function in ("_==_", "_!=_", "!_") else OnError.NOTHING
+    return OnError.EVALUATE_AND_CHARGE if arity == 2 and not variadic else OnError.CHARGE_IF_LAST
+
+
+def call(impl: Implementation, cost: Cost, arguments: Sequence[Evaluator], after_error: OnError) -> Evaluator:
+    """Return a function that evaluates the arguments of a CEL call, counts its ``cost`` and calls ``impl``."""
 
     def evaluate(frame: Frame) -> Value:
         values: list[Value] = []
@@ -82,9 +98,12 @@ def call(impl: Implementation, cost: Cost, arguments: Sequence[Evaluator], *, va
                 values.append(argument(frame))
             except EvaluationError as error:
                 values.append(error)
-                if is_binary and len(values) == 1:
-                    values.append(value_or_error(arguments[1], frame))
-                if len(values) == len(arguments):
+                for skipped in arguments[len(values) :]:
+                    if after_error is OnError.EVALUATE_AND_CHARGE:
+                        values.append(value_or_error(skipped, frame))
+                    elif after_error is OnError.CHARGE:
+                        values.append(error)
+                if len(values) == len(arguments) and after_error is not OnError.NOTHING:
                     frame.charge(cost.actual(values, error))
                 raise
         if cost.uses_result:

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
 from crdkit.cel.checker.checker import Checked
 from crdkit.cel.costs import LIST_COST, MAP_COST, OBJECT_COST
@@ -12,7 +14,7 @@ from crdkit.cel.declarations import Function
 from crdkit.cel.errors import CelError, EvaluationError, ProgramError
 from crdkit.cel.indexing import describe_value
 from crdkit.cel.interpreter.attributes import evaluator, qualify, variable
-from crdkit.cel.interpreter.calls import call, dispatcher, runtime_cost
+from crdkit.cel.interpreter.calls import call, dispatcher, on_error, runtime_cost
 from crdkit.cel.interpreter.comprehensions import Loop, accumulator_initializer
 from crdkit.cel.interpreter.plans import UNSET, Attribute, Constant, Evaluator, Frame, Plan, Qualifier, with_cost
 from crdkit.cel.interpreter.special_forms import SPECIAL_FORMS, set_membership
@@ -55,12 +57,12 @@ class Program:
             raise failure from error
 
 
-def plan(checked: Checked, functions: Mapping[str, Function]) -> Program:
+def plan(checked: Checked, functions: Mapping[str, Function], kube: KubeVersion) -> Program:
     """Convert a type-checked CEL expression into a form that the interpreter can evaluate.
 
     Constant parts are computed now. Raises `ProgramError` if one fails, as ``int('x')`` does.
     """
-    planner = _Planner(checked, functions)
+    planner = _Planner(checked, functions, kube)
     try:
         root = planner.evaluator(checked.root)
     except EvaluationError as error:
@@ -69,7 +71,8 @@ def plan(checked: Checked, functions: Mapping[str, Function]) -> Program:
 
 
 class _Planner:
-    def __init__(self, checked: Checked, functions: Mapping[str, Function]) -> None:
+    def __init__(self, checked: Checked, functions: Mapping[str, Function], kube: KubeVersion) -> None:
+        self._kube = kube
         self._checked = checked
         self._functions = functions
         self._locals: dict[str, Attribute] = {}
@@ -103,7 +106,8 @@ class _Planner:
     def _global(self, node: Ident) -> Plan:
         if (type_ := self._checked.type(node)).kind is Kind.TYPE:
             named = type_.parameters[0]
-            if named.name != node.name or named.kind is Kind.OBJECT:  # only the checker knows the provider's types
+            name = node.name.removeprefix(".") if self._kube.has(Feature.CEL_ABSOLUTE_TYPE_NAMES) else node.name
+            if named.name != name or named.kind is Kind.OBJECT:  # only the checker knows the provider's types
                 raise ProgramError(f"reference to undefined type: {node.name}")
             return Constant(Type(named.kind, named.name))
         name = node.name.removeprefix(".")
@@ -126,7 +130,8 @@ class _Planner:
                 return Constant(impl(value))
             case [_, Constant(str(pattern)), *_] if function.precompile:
                 impl, variadic = function.precompile(pattern), True
-        return call(impl, runtime_cost(function, overloads), list(map(evaluator, operands)), variadic=variadic)
+        after_error = on_error(function.name, len(operands), self._kube, variadic=variadic)
+        return call(impl, runtime_cost(function, overloads), list(map(evaluator, operands)), after_error)
 
     def _list(self, node: ListLiteral) -> Plan:
         plans = [self._plan(element) for element in node.elements]
@@ -140,7 +145,7 @@ class _Planner:
                 if (value := _unwrap(element(frame)) if optional else element(frame)) is not MISSING
             ]
 
-        return _fold_literal(evaluate, plans, LIST_COST)
+        return self._fold_literal(evaluate, plans, LIST_COST)
 
     def _map(self, node: MapLiteral) -> Plan:
         keys = [self._plan(entry.key) for entry in node.entries]
@@ -156,24 +161,30 @@ class _Planner:
             # An empty optional also removes an earlier entry with the same key.
             return make_map([pair for pair in GenericMap(pairs).entries() if pair[1] is not MISSING])
 
-        return _fold_literal(evaluate, [*keys, *values], MAP_COST)
+        return self._fold_literal(evaluate, [*keys, *values], MAP_COST)
 
     def _object(self, node: ObjectLiteral) -> Plan:
         initializers = [(field.field, self.evaluator(field.value), field.optional) for field in node.fields]
         message, make = MESSAGES.get(node.type_name), self._checked.make
 
-        def evaluate(frame: Frame) -> Value:
+        def evaluate_fields(frame: Frame) -> Value:
             fields: dict[str, Value] = {}
             for name, initializer, optional in initializers:
                 if (value := _unwrap(initializer(frame), name) if optional else initializer(frame)) is not MISSING:
                     fields[name] = value
+            return fields
+
+        charged_fields = self._with_cost(evaluate_fields, OBJECT_COST)
+
+        def evaluate(frame: Frame) -> Value:
+            fields = charged_fields(frame)
             if message is not None:
                 return message.make(fields)
             if make is None:
                 raise EvaluationError(f"unknown type '{node.type_name}'")
             return make(node.type_name, fields)
 
-        return with_cost(evaluate, OBJECT_COST)
+        return evaluate
 
     def _comprehension(self, node: Comprehension) -> Plan:
         init, iter_range = self.evaluator(node.init), self.evaluator(node.range)
@@ -194,19 +205,21 @@ class _Planner:
         self.slot_count += 1
         return self.slot_count - 1
 
+    def _fold_literal(self, evaluate: Evaluator, children: Sequence[Plan], cost: int) -> Plan:
+        """Precompute a CEL list or map literal whose elements (``children``) are all constant, such as ``[1, 2]``.
 
-def _fold_literal(evaluate: Evaluator, children: Sequence[Plan], cost: int) -> Plan:
-    """Precompute a CEL list or map literal whose elements (``children``) are all constant, such as ``[1, 2]``.
+        ``evaluate`` builds the list or map. For a literal such as ``[1, x]``, the result is instead a function that
+        calls ``evaluate`` at run time and adds ``cost`` to the CEL cost.
+        """
+        if not all(isinstance(child, Constant) for child in children):
+            return self._with_cost(evaluate, cost)
+        try:
+            return Constant(evaluate(Frame([], 0)))
+        except EvaluationError:
+            return evaluate  # the error is raised at run time
 
-    ``evaluate`` builds the list or map. For a literal such as ``[1, x]``, the result is instead a function that
-    calls ``evaluate`` at run time and adds ``cost`` to the CEL cost.
-    """
-    if not all(isinstance(child, Constant) for child in children):
-        return with_cost(evaluate, cost)
-    try:
-        return Constant(evaluate(Frame([], 0)))
-    except EvaluationError:
-        return evaluate  # the error is raised at run time
+    def _with_cost(self, evaluate: Evaluator, cost: int) -> Evaluator:
+        return with_cost(evaluate, cost, charges_errors=not self._kube.has(Feature.CEL_ERRORS_SKIP_CALLS))
 
 
 def _unwrap(value: Value, key: Value = MISSING) -> Value:

@@ -85,14 +85,15 @@ def value_or_error(evaluate: Evaluator, frame: Frame) -> Value:
         return error.with_traceback(None)  # a traceback would grow each time the error is raised again
 
 
-def with_cost(evaluate: Evaluator, cost: int) -> Evaluator:
-    """Wrap an evaluation function so that each call adds ``cost`` to the CEL cost, even if it ends in a CEL error."""
+def with_cost(evaluate: Evaluator, cost: int, *, charges_errors: bool = True) -> Evaluator:
+    """Wrap an evaluation function so that each call adds ``cost`` to the CEL cost, by default even if it fails."""
 
     def charged(frame: Frame) -> Value:
         try:
             value = evaluate(frame)
         except EvaluationError:
-            frame.charge(cost)
+            if charges_errors:
+                frame.charge(cost)
             raise
         frame.cost += cost  # Frame.charge, inlined because every variable reference runs it
         if frame.cost > frame.limit:

@@ -11,18 +11,17 @@ from crdkit.cel.declarations import Library
 from crdkit.cel.extensions import lists as extended_lists
 from crdkit.cel.extensions import sets, string_format, strings
 from crdkit.cel.libraries import authorization, cidr, ip, lists, named_formats, quantity, regex, semver, urls
-from crdkit.cel.stdlib import optionals, time
+from crdkit.cel.stdlib import comparisons, optionals, time
 from crdkit.cel.stdlib import strings as standard_strings
 from crdkit.cel.stdlib.containers import TWO_VARIABLES
 
-_QUOTED_FIELD_NAMES: Final = Library("quoted field names", quoted_field_names=True)
-_STRICT_SCOPES: Final = Library("strict scopes", strict_scopes=True)
 _LEGACY: Final = {
     Feature.CEL_CHECKED_SEARCH_OFFSET: strings.LEGACY_SEARCH_OFFSET,
     Feature.CEL_EMPTY_LAST_INDEX_OF: strings.LEGACY_LAST_INDEX_OF,
     Feature.CEL_NO_INT_DURATION: time.LEGACY_INT_DURATION,
     Feature.CEL_STRICT_OPTIONALS: optionals.LEGACY,
     Feature.CEL_STRING_MATCH_COSTS: standard_strings.LEGACY_COSTS,
+    Feature.CEL_UNORDERED_NAN: comparisons.LEGACY_NAN,
 }
 """The library that restores the earlier behaviour for a release without each feature."""
 
@@ -33,19 +32,19 @@ def libraries(compatibility: KubeVersion, kube: KubeVersion) -> Iterator[Library
     The Kubernetes version ``compatibility`` decides which libraries are available. The server's version ``kube``,
     which may be newer, decides how their functions behave.
     """
-    yield from (urls.LIBRARY, urls.parsers(kube), regex.LIBRARY, lists.LIBRARY, authorization.LIBRARY)
+    yield from (urls.library(kube), regex.LIBRARY, lists.LIBRARY, authorization.LIBRARY)
     yield from (quantity.LIBRARY, strings.LIBRARY, string_format.LIBRARY, sets.LIBRARY, ip.LIBRARY, cidr.LIBRARY)
-    yield from (named_formats.library(kube), TWO_VARIABLES)
+    yield from (quantity.parser(kube), named_formats.library(kube), TWO_VARIABLES)
     yield from (library for feature, library in _LEGACY.items() if not kube.has(feature))
-    if kube.has(Feature.CEL_STRICT_SCOPES):
-        yield _STRICT_SCOPES
-    if kube.has(Feature.CEL_QUOTED_FIELD_NAMES):
-        yield _QUOTED_FIELD_NAMES
     if compatibility.has(Feature.CEL_SEMVER):
         yield semver.LIBRARY
     if compatibility.has(Feature.CEL_LIST_EXTENSIONS):
         yield extended_lists.LIBRARY
         if not kube.has(Feature.CEL_CHECKED_LIST_SIZES):
             yield extended_lists.LEGACY_SIZES
+        if kube.has(Feature.CEL_ERRORS_SKIP_CALLS):
+            yield extended_lists.REVISED_COSTS
     if compatibility.has(Feature.CEL_INCLUDES):
         yield lists.INCLUDES
+    if compatibility.has(Feature.CEL_IS_MASK):
+        yield cidr.IS_MASK

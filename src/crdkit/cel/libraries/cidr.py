@@ -86,3 +86,6 @@ LIBRARY.member("masked", (CIDR,), CIDR)(Network.masked)
 LIBRARY.member("ip", (CIDR,), IP)(lambda network: network.address)
 LIBRARY.member("prefixLength", (CIDR,), INT)(lambda network: network.length)
 LIBRARY.function("string", (CIDR,), STRING)(str)
+
+IS_MASK: Final = Library("kubernetes.net.cidr.isMask")
+IS_MASK.member("isMask", (CIDR,), BOOL)(lambda network: network.equals(network.masked()))

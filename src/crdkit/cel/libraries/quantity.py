@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import cache
 from typing import ClassVar, Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.quantity import DECIMAL_EXPONENT, Quantity, QuantityError, parse_quantity
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload, succeeds
@@ -44,13 +47,20 @@ class QuantityValue(Opaque):
         return str(self.quantity)
 
 
-@LIBRARY.function("quantity", (STRING,), QUANTITY, cost=traversal(0))
-def to_quantity(string: str) -> QuantityValue:
-    """Parse a string as a quantity."""
-    try:
-        return QuantityValue(parse_quantity(string))
-    except QuantityError as error:
-        raise EvaluationError(str(error)) from error
+@cache
+def parser(kube: KubeVersion) -> Library:
+    """Return the CEL function ``quantity``, whose range of integers depends on the Kubernetes version."""
+    library = Library("kubernetes.quantity.parser")
+    uses_full_int64 = kube.has(Feature.CEL_FULL_INT64_QUANTITIES)
+
+    @library.function("quantity", (STRING,), QUANTITY, cost=traversal(0))
+    def to_quantity(string: str) -> QuantityValue:
+        try:
+            return QuantityValue(parse_quantity(string, uses_full_int64=uses_full_int64))
+        except QuantityError as error:
+            raise EvaluationError(str(error)) from error
+
+    return library
 
 
 @LIBRARY.member("compareTo", (QUANTITY, QUANTITY), INT)

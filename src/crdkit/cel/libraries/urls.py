@@ -8,6 +8,7 @@ from typing import ClassVar, Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import net_url
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.validation.urls import host_checks
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.costs import CallSite, Cost, Interval, fixed, same_size, string_cost, traversal
@@ -16,8 +17,6 @@ from crdkit.cel.errors import EvaluationError, no_such_overload, succeeds
 from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.types import BOOL, STRING, Type, list_of, map_of, object_type
 from crdkit.cel.values import Opaque, Value
-
-LIBRARY: Final = Library("kubernetes.urls")
 
 URL: Final = object_type("kubernetes.URL")
 
@@ -50,16 +49,18 @@ def _estimate_equality(site: CallSite) -> Interval:
     return Interval(1, string_cost(high))
 
 
-LIBRARY.equality(URL, Cost(_estimate_equality, fixed(1).actual))
+def _escaped_size(site: CallSite) -> Interval:
+    return site[0].size.times(Interval(1, len("%20")))
 
 
 @cache
-def parsers(kube: KubeVersion) -> Library:
-    """Return the CEL functions ``url`` and ``isURL``, whose parsing rules depend on the Kubernetes version."""
-    library = Library("kubernetes.urls.parsers")
+def library(kube: KubeVersion) -> Library:
+    """Return the URL library, whose parsing rules and cost estimates depend on the Kubernetes version."""
+    result = Library("kubernetes.urls")
+    result.equality(URL, Cost(_estimate_equality, fixed(1).actual))
     checks = host_checks(kube)
 
-    @library.function("url", (STRING,), URL, cost=traversal(0), size=same_size(0))
+    @result.function("url", (STRING,), URL, cost=traversal(0), size=same_size(0))
     def url(string: str) -> UrlValue:
         try:
             net_url.parse_request_uri(string, checks)
@@ -68,17 +69,18 @@ def parsers(kube: KubeVersion) -> Library:
             raise EvaluationError(f"URL parse error during conversion from string: {error}") from error
 
     parse = partial(net_url.parse_request_uri, checks=checks)
-    library.function("isURL", (STRING,), BOOL)(succeeds(parse, net_url.UrlError))
-    return library
+    result.function("isURL", (STRING,), BOOL)(succeeds(parse, net_url.UrlError))
+    has_sizes = kube.has(Feature.CEL_REVISED_ESTIMATES)
+    size = same_size(0) if has_sizes else None
+    result.member("getScheme", (URL,), STRING, size=size)(lambda value: value.url.scheme)
+    result.member("getHost", (URL,), STRING, size=size)(lambda value: value.url.host)
+    result.member("getHostname", (URL,), STRING, size=size)(lambda value: value.url.hostname)
+    result.member("getPort", (URL,), STRING, size=size)(lambda value: value.url.port)
+    result.member("getQuery", (URL,), map_of(STRING, list_of(STRING)), size=size)(query)
+    result.member("getEscapedPath", (URL,), STRING, size=_escaped_size if has_sizes else None)(escaped_path)
+    return result
 
 
-LIBRARY.member("getScheme", (URL,), STRING)(lambda value: value.url.scheme)
-LIBRARY.member("getHost", (URL,), STRING)(lambda value: value.url.host)
-LIBRARY.member("getHostname", (URL,), STRING)(lambda value: value.url.hostname)
-LIBRARY.member("getPort", (URL,), STRING)(lambda value: value.url.port)
-
-
-@LIBRARY.member("getEscapedPath", (URL,), STRING)
 def escaped_path(value: UrlValue) -> str:
     """Return the percent-encoded path: ``url('https://a/b c').getEscapedPath() == '/b%20c'``."""
     path = value.url.escaped_path
@@ -86,7 +88,6 @@ def escaped_path(value: UrlValue) -> str:
     return path
 
 
-@LIBRARY.member("getQuery", (URL,), map_of(STRING, list_of(STRING)))
 def query(value: UrlValue) -> dict[str, list[str]]:
     """Return the query parameters: ``url('/a?b=c&b=d').getQuery() == {'b': ['c', 'd']}``."""
     reserve(len(str(value.url)) * ELEMENT_BYTES)

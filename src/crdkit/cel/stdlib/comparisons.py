@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from itertools import permutations
 from typing import Final
@@ -14,6 +15,8 @@ from crdkit.cel.types import BOOL, BYTES, DOUBLE, INT, PRIMITIVES, STRING, UINT,
 from crdkit.cel.values import Value, size_of
 
 LIBRARY: Final = Library("comparisons")
+LEGACY_NAN: Final = Library("comparisons.legacy")
+"""Overrides for the Kubernetes versions in which ordering NaN is an error."""
 _A: Final = parameter("A")
 
 
@@ -46,11 +49,19 @@ def _ordering_overload(left: Type, right: Type) -> Overload:
 def _declare_ordering(function: str, predicate: Callable[[int], bool]) -> None:
     pairs = [*((type_, type_) for type_ in PRIMITIVES.values()), *permutations((INT, UINT, DOUBLE), 2)]
 
-    @LIBRARY.operator(function, *(_ordering_overload(left, right) for left, right in pairs))
+    @LEGACY_NAN.operator(function)
     def ordered(left: Value, right: Value) -> bool:
         if left.__class__ not in COMPARABLE:
             raise EvaluationError(f"no such overload: {function}")
         return predicate(compare(left, right))
+
+    @LIBRARY.operator(function, *(_ordering_overload(left, right) for left, right in pairs))
+    def ordered_unless_nan(left: Value, right: Value) -> bool:
+        return not (_is_nan(left) or _is_nan(right)) and ordered(left, right)
+
+
+def _is_nan(value: Value) -> bool:
+    return value.__class__ is float and math.isnan(value)
 
 
 _declare_ordering("_<_", lambda order: order < 0)

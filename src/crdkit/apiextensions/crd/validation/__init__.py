@@ -23,7 +23,7 @@ from crdkit.apiextensions.schema.error_limits import limit_errors
 from crdkit.apimachinery.meta import errors, paths
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT, SPEC
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import objectmeta
 from crdkit.apimachinery.meta.values import deep_copy
@@ -35,24 +35,28 @@ __all__ = ["validate_create", "validate_status_update", "validate_update"]
 def validate_create(crd: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
     """Validate a new CRD. Its defaults, initial status and generation must already be set."""
     name_check = crd_name_check(crd["spec"])
-    metadata = objectmeta.check_create(
-        crd["metadata"], ROOT / "metadata", namespaced=False, name_check=name_check, kube=kube
-    )
+    found = objectmeta.check_create(crd["metadata"], METADATA, namespaced=False, name_check=name_check, kube=kube)
+    metadata = objectmeta.with_declared_errors(found, METADATA, kube)
     spec = _check_spec(crd, ValidationOptions(kube))
     return limit_errors(chain(metadata, spec, _check_status_and_policies(crd, None)), kube)
 
 
 def validate_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
     """Validate an update of a CRD. The defaults, status and generation of ``new`` must already be set."""
-    metadata = objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=kube)
+    metadata = _check_metadata_update(new, old, kube)
     spec = _check_spec(new, update_options(new, old, kube=kube))
     return limit_errors(chain(metadata, spec, _check_immutable(new, old), _check_status_and_policies(new, old)), kube)
 
 
 def validate_status_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
     """Validate a write to a CRD's ``/status``, which may set any conditions and storedVersions."""
-    metadata = objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=kube)
+    metadata = _check_metadata_update(new, old, kube)
     return limit_errors(chain(metadata, check_status(new["status"], ROOT / "status")), kube)
+
+
+def _check_metadata_update(new: JsonObject, old: JsonObject, kube: KubeVersion) -> list[FieldError]:
+    found = objectmeta.check_update(new["metadata"], old["metadata"], METADATA, kube=kube)
+    return objectmeta.with_declared_errors(found, METADATA, kube)
 
 
 def _check_spec(crd: JsonObject, options: ValidationOptions) -> Iterator[FieldError]:

@@ -17,6 +17,7 @@ from crdkit.apiextensions.schema.validation.report import ReportFull, SchemaRepo
 from crdkit.apiextensions.schema.validation.types import TypeConstraint
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath, LinkedPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -116,8 +117,11 @@ class NodeValidator:
         # Only the first of these three violations is reported.
         if (limit := schema.max_length) is not None and len(value) > limit:
             report.add(location, lambda at, _: errors.too_long(at, limit, self.kube))
-        elif schema.min_length is not None and len(value) < schema.min_length:
-            report.add_invalid(location, value, f"should be at least {schema.min_length} chars long")
+        elif (minimum := schema.min_length) is not None and len(value) < minimum:
+            if self.kube.has(Feature.TOO_FEW_ERRORS):
+                report.add(location, lambda at, _: errors.too_short(at, value, minimum, self.kube))
+            else:
+                report.add_invalid(location, value, f"should be at least {minimum} chars long")
         elif self.pattern is not None and not self.pattern.matches(value):
             report.add_invalid(location, value, self._pattern_requirement)
         if self.format is not None:
@@ -174,7 +178,10 @@ class NodeValidator:
         self, size: int, minimum: int | None, maximum: int | None, unit: str, location: LinkedPath, report: SchemaReport
     ) -> None:
         if minimum is not None and size < minimum:
-            report.add_invalid(location, size, f"should have at least {minimum} {unit}")
+            if self.kube.has(Feature.TOO_FEW_ERRORS):
+                report.add(location, lambda at, _: errors.too_few(at, size, minimum, self.kube))
+            else:
+                report.add_invalid(location, size, f"should have at least {minimum} {unit}")
         if maximum is not None and size > maximum:
             report.add(location, lambda at, _: errors.too_many(at, size, maximum, self.kube))
 

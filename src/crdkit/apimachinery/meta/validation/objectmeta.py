@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import ErrorKind, FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
@@ -71,6 +72,24 @@ def check_transition(new: JsonObject, old: JsonObject, path: FieldPath) -> list[
         if new.get(field) != old.get(field):
             field_errors.append(errors.invalid(path / field, _immutable_value(new, field), "field is immutable"))
     return field_errors
+
+
+def as_declared(error: FieldError, path: FieldPath, kube: KubeVersion) -> FieldError | None:
+    """Return the error with which declarative validation replaces one about the metadata at ``path``, if it does."""
+    if not kube.has(Feature.DECLARATIVE_METADATA_ERRORS) or not error.path.is_within(path):
+        return None
+    match error.path[len(path) :]:
+        case ("ownerReferences", _, _) if error.kind is ErrorKind.REQUIRED:
+            return replace(error, detail="")
+        case ("uid" | "creationTimestamp" | "deletionTimestamp" | "deletionGracePeriodSeconds",):
+            return replace(error, value=None)
+    return None
+
+
+def with_declared_errors(found: list[FieldError], path: FieldPath, kube: KubeVersion) -> list[FieldError]:
+    """Return the errors about the metadata at ``path``, with those that `as_declared` replaces at the end."""
+    pairs = [(error, as_declared(error, path, kube)) for error in found]
+    return [error for error, declared in pairs if not declared] + [declared for _, declared in pairs if declared]
 
 
 def _immutable_value(metadata: JsonObject, field: str) -> object:

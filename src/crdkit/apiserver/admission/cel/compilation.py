@@ -256,7 +256,7 @@ class Compiler:
 @functools.cache
 def _mutation_environment(kube: KubeVersion, *, stored: bool) -> Environment:
     compatibility_version = kube if stored else kube.previous
-    return Environment([*libraries(compatibility_version, kube), _JSON_PATCH])
+    return Environment([*libraries(compatibility_version, kube), _JSON_PATCH], kube)
 
 
 def _result_type_error(actual: Type, expected: Sequence[Type]) -> str:

@@ -100,7 +100,7 @@ def _apply_patch(webhook: Webhook, response: AdmissionResponse, working: Working
     Returns whether the object counts as changed, in which case earlier webhooks may have to be called again.
     """
     try:
-        operations = json_patch.decode_patch(json.decode(response.patch)) if response.patch else []
+        operations = json_patch.decode_patch(json.decode(response.patch), kube) if response.patch else []
     except (JsonError, InvalidPatch) as error:
         if kube.has(Feature.IGNORABLE_UNDECODABLE_PATCH):
             raise WebhookError(webhook.name, f"received undecodable patch in webhook response: {error}") from error

@@ -51,7 +51,7 @@ class Webhook:
 
     @cached_property
     def _client_config(self) -> ClientConfig:
-        return ClientConfig.parse(self.spec["clientConfig"])
+        return ClientConfig.parse(self.spec["clientConfig"], self._kube)
 
     async def conditions_match(self, activation: Activation) -> bool:
         """Return whether the webhook's matchConditions hold. Raises `StatusError` (403) if they cannot be evaluated."""

@@ -23,6 +23,11 @@ _FIELD, _KEY, _VALUE, _INDEX = _PREFIXES = "f:", "k:", "v:", "i:"
 _LONG_ESCAPES: Final = {r"\b": r"\u0008", r"\f": r"\u000c"}
 _needs_no_escapes: Final = re.compile(r"[-\w./]*", re.ASCII).fullmatch
 _ESCAPE: Final = re.compile(r"\\.")
+_OPTIONAL_ESCAPE: Final = re.compile(r"\\u[0-9a-f]{4}|\\.")
+_UNESCAPED: Final = {
+    **{f"\\u{ord(char):04x}": char for char in "<>&\u2028\u2029"},
+    **{long: short for short, long in _LONG_ESCAPES.items()},
+}
 
 
 class InvalidElement(ValueError):
@@ -62,6 +67,13 @@ def _encode_string(string: str) -> str:
     kube-apiserver.
     """
     return _ESCAPE.sub(lambda match: _LONG_ESCAPES.get(match[0], match[0]), fmt.json_string(string))
+
+
+def unescaped(element: Element) -> str:
+    """Return a FieldsV1 key as newer releases spell it, with only the escapes that JSON requires."""
+    if element[:2] not in (_KEY, _VALUE):
+        return element
+    return _OPTIONAL_ESCAPE.sub(lambda match: _UNESCAPED.get(match[0], match[0]), element)
 
 
 def canonical(element: str) -> Element | None:

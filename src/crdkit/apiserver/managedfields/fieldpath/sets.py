@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Final, TypeAlias
 
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apiserver.managedfields.fieldpath import elements
 from crdkit.apiserver.managedfields.fieldpath.elements import Element, InvalidElement
 
@@ -170,6 +170,11 @@ def paths(fields: FieldSet, prefix: Path = ()) -> Iterator[Path]:
 def format_path(path: Path) -> str:
     """Format a path for an error message, such as ``.spec.ports[name="web"]``."""
     return "".join(map(elements.format_element, path))
+
+
+def unescaped(fields: FieldSet) -> JsonObject:
+    """Return a FieldsV1 tree with its keys as newer releases spell them. The result is no longer a valid set."""
+    return sorted_node({elements.unescaped(element): unescaped(child) for element, child in fields.items()})
 
 
 def decode(fields: Json) -> FieldSet:

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import StatusError, not_found
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
@@ -52,7 +53,7 @@ async def delete(store: Store, endpoint: Endpoint, request: Request) -> Response
     obj, entry, removed = await delete_entry(store, resource, key, options, request=request)
     if removed and not endpoint.strategy.return_deleted_object:
         response_formats.include_object_policy(request, store.kube)  # Validated even though the response is a Status.
-        return Response(200, json.encode(_success_status(resource.info, obj["metadata"])))
+        return Response(200, json.encode(_success_status(resource.info, obj["metadata"], entry.revision)))
     code = 202 if options.orphan_dependents is False and not removed else 200
     if not removed and not options.dry_run:
         return Response(code, await response_formats.render_entry(endpoint, request, entry))
@@ -208,7 +209,8 @@ def _mark_for_finalizers(strategy: Strategy, obj: JsonObject, options: DeleteOpt
     return obj
 
 
-def _success_status(info: ResourceInfo, meta: JsonObject) -> JsonObject:
+def _success_status(info: ResourceInfo, meta: JsonObject, revision: int) -> JsonObject:
     details = {"name": meta["name"], "group": info.group, "kind": info.plural, "uid": meta.get("uid")}
     details = {name: value for name, value in details.items() if value}
-    return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details}
+    list_meta = {"resourceVersion": str(revision)} if info.kube.has(Feature.DELETION_RESOURCE_VERSION) else {}
+    return {"kind": "Status", "apiVersion": "v1", "metadata": list_meta, "status": "Success", "details": details}

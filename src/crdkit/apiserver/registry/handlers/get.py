@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from crdkit.apimachinery.meta.status import bad_request, not_found, unknown
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.status import bad_request, invalid, not_found, unknown
 from crdkit.apiserver.registry import metadata
 from crdkit.apiserver.registry.handlers import resource_version
 from crdkit.apiserver.registry.handlers.resource_version import InvalidResourceVersion
@@ -24,6 +25,8 @@ async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
         try:
             revision = resource_version.parse(version, store.kube)
         except InvalidResourceVersion as error:
+            if store.kube.has(Feature.INVALID_GET_VERSION_REJECTED):
+                raise invalid(resource.info.group_resource, request.name, [error.error], store.kube) from error
             raise unknown(str(error)) from error
         await resource_version.wait_for(store.cache, revision)
     entry = store.cache.get(resource.info.key(request.namespace, request.name))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
@@ -17,11 +17,15 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.registry.options import flag, integer
 from crdkit.apiserver.registry.request import Query, Request
 
+if TYPE_CHECKING:
+    from crdkit.apiserver.registry.handlers.shard_selector import ShardSelector
+
 LONG_SELECTOR: Final = 4 * 1024
 """Selectors longer than this many bytes are parsed in a worker thread."""
 EXACT: Final = "Exact"
 NOT_OLDER_THAN: Final = "NotOlderThan"
 _KIND: Final = GroupResource("meta.k8s.io", "ListOptions")
+_SELECTORS: Final = ("labelSelector", "fieldSelector", "shardSelector")
 _MATCH: Final = "resourceVersionMatch"
 _INITIAL: Final = "sendInitialEvents"
 
@@ -43,6 +47,7 @@ class ListOptions:
     limit: int = 0
     continue_token: str = ""
     initial_events: bool | None = None
+    shard: ShardSelector | None = None
 
     @property
     def is_exact(self) -> bool:
@@ -54,7 +59,7 @@ class ListOptions:
 
 def has_long_selector(query: Query) -> bool:
     """Return whether the query has a selector that is too long to parse on the event loop."""
-    return max(len(query.first("labelSelector") or ""), len(query.first("fieldSelector") or "")) > LONG_SELECTOR
+    return bool(query) and max(len(query.first(name) or "") for name in _SELECTORS) > LONG_SELECTOR
 
 
 def parse_options(query: Query, kube: KubeVersion) -> ListOptions:
@@ -86,6 +91,10 @@ def list_options(request: Request, kube: KubeVersion) -> ListOptions:
     errs = _validate_watch(options, kube) if options.watch else _validate_list(options)
     if errs:
         raise invalid(_KIND, "", errs, kube)
+    if (selector := request.query.first("shardSelector")) and kube.has(Feature.SHARDING):
+        from crdkit.apiserver.registry.handlers import shard_selector  # noqa: PLC0415 (start-up time)
+
+        options.shard = shard_selector.parse(selector)
     return options
 
 

@@ -43,7 +43,7 @@ async def list_(store: Store, resource: Resource, request: Request) -> Response:
     """Return one page of the objects that match the request's selectors."""
     options = await parse_options(store, resource, request)
     snapshot = await _open_snapshot(store, resource, request, options)
-    if not (request.response_format.kind or options.labels or options.fields or snapshot.is_from_etcd):
+    if not (request.response_format.kind or options.labels or options.fields or options.shard or snapshot.is_from_etcd):
         return Response(200, await _render_unfiltered(store, resource, snapshot, options))
     entries, meta = await _select_page(resource, snapshot, options)
     return Response(200, await response_formats.render_list(resource.main, request, entries, meta))
@@ -52,7 +52,7 @@ async def list_(store: Store, resource: Resource, request: Request) -> Response:
 async def _render_unfiltered(
     store: Store, resource: Resource, snapshot: _Snapshot, options: ListOptions
 ) -> bytes | ChunkedBody:
-    """Return the response body for one page of a list that has no label or field selector.
+    """Return the response body for one page of a list that has no selector.
 
     If the page is read at the latest revision, JSON cached by earlier lists is reused.
     """
@@ -137,6 +137,13 @@ async def select(
 
 
 async def _select_page(resource: Resource, snapshot: _Snapshot, options: ListOptions) -> tuple[list[Entry], ListMeta]:
+    entries, meta = await _scan(resource, snapshot, options)
+    if options.shard:
+        meta.shard_selector = str(options.shard)
+    return entries, meta
+
+
+async def _scan(resource: Resource, snapshot: _Snapshot, options: ListOptions) -> tuple[list[Entry], ListMeta]:
     selection = Selection(resource, options)
     limit = max(options.limit, 0) if snapshot.is_from_etcd else _limit(options)
     entries: list[Entry] = []

@@ -124,7 +124,7 @@ class _JsonPatcher(Patcher):
         if self._strict and (type_error := next(_operation_type_errors(patch), None)):
             raise bad_request(f"error decoding patch: {type_error}")
         try:
-            operations = json_patch.decode_patch(patch)
+            operations = json_patch.decode_patch(patch, self._kube)
         except InvalidPatch as error:
             raise bad_request(str(error)) from error
         if len(operations) > _MAX_OPERATIONS:

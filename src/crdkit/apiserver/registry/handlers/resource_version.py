@@ -6,6 +6,7 @@ import asyncio
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -19,7 +20,11 @@ FUTURE_WAIT: Final = 3.0
 
 
 class InvalidResourceVersion(ValueError):
-    """A resourceVersion is not a number. The message is kube-apiserver's."""
+    """A resourceVersion is not a number. The message is that of kube-apiserver's field ``error``."""
+
+    def __init__(self, error: FieldError, kube: KubeVersion) -> None:
+        super().__init__(error.text(kube))
+        self.error = error
 
 
 def parse(version: str, kube: KubeVersion) -> Revision:
@@ -27,9 +32,7 @@ def parse(version: str, kube: KubeVersion) -> Revision:
     try:
         return Revision(parse_revision(version))
     except ValueError as error:
-        raise InvalidResourceVersion(
-            errors.invalid(ROOT / "resourceVersion", version, str(error)).text(kube)
-        ) from error
+        raise InvalidResourceVersion(errors.invalid(ROOT / "resourceVersion", version, str(error)), kube) from error
 
 
 async def wait_for(cache: Cache, revision: Revision) -> None:

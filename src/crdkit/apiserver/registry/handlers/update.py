@@ -68,10 +68,13 @@ def storage_conflict(info: ResourceInfo, namespace: str, name: str, mismatch: tu
     ``mismatch`` describes the precondition, such as ``("UID", expected, actual)``.
     """
     field, expected, actual = mismatch
+    key = info.key(namespace, name)
+    if info.kube.has(Feature.WRITES_READ_CACHE):
+        key = key.removeprefix("/registry")
     return conflict(
         info.group_resource,
         name,
-        f"StorageError: invalid object, Code: 4, Key: {info.key(namespace, name)}, ResourceVersion: 0, "
+        f"StorageError: invalid object, Code: 4, Key: {key}, ResourceVersion: 0, "
         f"AdditionalErrorMsg: Precondition failed: {field} in precondition: {expected}, "
         f"{field} in object meta: {actual}",
     )

@@ -38,6 +38,7 @@ class ListMeta:
     revision: int
     continue_token: str = ""
     remaining: int | None = None
+    shard_selector: str = ""
 
     def fields(self) -> JsonObject:
         """Return the list's ``metadata`` field."""
@@ -46,6 +47,8 @@ class ListMeta:
             fields["continue"] = self.continue_token
         if self.remaining is not None:
             fields["remainingItemCount"] = self.remaining
+        if self.shard_selector:
+            fields["shardInfo"] = {"selector": self.shard_selector}
         return fields
 
 
@@ -117,6 +120,7 @@ async def render_list(
     envelope: JsonObject = {"kind": kind, "apiVersion": f"{_META}/{version}", "metadata": meta.fields()}
     if kind == "Table":
         policy = include_object_policy(request, resource.info.kube)
+        envelope["metadata"].pop("shardInfo", None)
         envelope |= {"columnDefinitions": endpoint.table.definitions(), "rows": []}
         items = await _encode_items(endpoint, request, entries, partial(_encode_row, endpoint, version, policy))
     elif entries:

@@ -11,6 +11,8 @@ from dataclasses import replace
 
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import METADATA
+from crdkit.apimachinery.meta.validation import objectmeta
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.rules import Always, Check, all_of, first_failure, not_empty, since
 
@@ -25,7 +27,11 @@ def as_declared(found: Iterable[FieldError], kube: KubeVersion) -> Iterable[Fiel
     """Mark errors as those of declarative validation, if the release enforces it."""
     if not kube.has(Feature.DECLARATIVE_ERRORS):
         return found
-    return [_DeclaredError(error.kind, error.path, error.value, error.detail, error.check) for error in found]
+    return list(map(_marked, found))
+
+
+def _marked(error: FieldError) -> FieldError:
+    return _DeclaredError(error.kind, error.path, error.value, error.detail, error.check)
 
 
 def declared(check: Check, before: Check | None = None) -> Check:
@@ -52,5 +58,11 @@ def in_reported_order(found: list[FieldError], kube: KubeVersion) -> list[FieldE
     """Return an object's errors without repeats, and with those of declarative validation at the end."""
     if not kube.has(Feature.DECLARATIVE_ERRORS):
         return found
-    distinct = {error.text(kube): error for error in found}
+    reported = (_with_declared_metadata(error, kube) for error in found)
+    distinct = {error.text(kube): error for error in reported}
     return sorted(distinct.values(), key=lambda error: isinstance(error, _DeclaredError))
+
+
+def _with_declared_metadata(error: FieldError, kube: KubeVersion) -> FieldError:
+    replacement = objectmeta.as_declared(error, METADATA, kube)
+    return _marked(replacement) if replacement else error

@@ -105,17 +105,19 @@ class CustomStrategy(Strategy):
                 yield errors.invalid(ROOT / field, obj.get(field) or "", f"must be {expected}")
 
     def _validate_metadata(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
-        if old is not None:
-            if not ctx.metadata_errors:
-                return []  # This check can only repeat those errors.
-            return objectmeta.check_update(new["metadata"], old["metadata"], METADATA_PATH, kube=self.kube)
-        return objectmeta.check_create(
-            new["metadata"],
-            METADATA_PATH,
-            namespaced=self.info.namespaced,
-            name_check=names.dns1123_subdomain,
-            kube=self.kube,
-        )
+        if old is None:
+            found = objectmeta.check_create(
+                new["metadata"],
+                METADATA_PATH,
+                namespaced=self.info.namespaced,
+                name_check=names.dns1123_subdomain,
+                kube=self.kube,
+            )
+        elif ctx.metadata_errors:
+            found = objectmeta.check_update(new["metadata"], old["metadata"], METADATA_PATH, kube=self.kube)
+        else:
+            return []  # This check can only repeat those errors.
+        return objectmeta.with_declared_errors(found, METADATA_PATH, self.kube) if found else found
 
     def _validate_content(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
         yield from self._version.compiled.validate(new, old, inline=ctx.on_event_loop)

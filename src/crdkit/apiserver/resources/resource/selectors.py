@@ -73,7 +73,7 @@ def _bind(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node
 def _environment(kube: KubeVersion) -> Environment:
     bindings = Library("cel.lib.ext.cel.bindings")
     bindings.macros.append(Macro("bind", 3, True, _bind))
-    return Environment(list(dict.fromkeys((*libraries(kube.previous, kube), semver.LIBRARY, bindings))))
+    return Environment(list(dict.fromkeys((*libraries(kube.previous, kube), semver.LIBRARY, bindings))), kube)
 
 
 def validate_expression(source: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:

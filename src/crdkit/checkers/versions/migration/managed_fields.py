@@ -10,6 +10,7 @@ from collections.abc import Mapping
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.managedfields import entries
 from crdkit.apiserver.managedfields.entries import ManagedFields, ManagerId, VersionedSet
 from crdkit.apiserver.managedfields.fieldpath import sets
@@ -45,7 +46,7 @@ def replace_entries(obj: JsonObject, converted: Mapping[ManagerId, FieldSet]) ->
         if other := result.get(key):
             owned = VersionedSet(sets.union(other.fields, owned.fields), owned.api_version, max(other.time, owned.time))
         result[key] = owned
-    return entries.encode(result)
+    return entries.encode(result, DEFAULT)
 
 
 def present_fields(fields: FieldSet, value: Json) -> FieldSet:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS
 from crdkit.apiserver.webhooks.certificates import handshake_error
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
@@ -97,7 +98,7 @@ def _webhooks(informers: Informers) -> Iterator[_Webhook]:
 
 
 def _with_service(title: str, webhook: JsonObject, *, has_rules: bool) -> Iterator[_Webhook]:
-    config = ClientConfig.parse(webhook["clientConfig"])
+    config = ClientConfig.parse(webhook["clientConfig"], DEFAULT)  # The version affects only the path.
     if config.service:
         yield _Webhook(title, config.service, config.ca_bundle, has_rules)
 
