@@ -50,7 +50,7 @@ class InProcessClient(ObjectClient):
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[tuple[Server, InProcessClient]]:
-    with Server(kube_version="1.37.2", simulate=True, tls=False) as server:
+    with Server(kube_version="1.38.0", simulate=True, tls=False) as server:
         yield server, InProcessClient(server)
 
 

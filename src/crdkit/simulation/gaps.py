@@ -137,11 +137,12 @@ PROGRAM_IMAGE_FILES: Final = Gap("File ownership in a program's image", "its use
 PROGRAM_LOW_PORT: Final = Gap("A port below 1024 with a read-only /proc/sys", "only user and group 0 can use it")
 PROGRAM_LIMITS: Final = Gap("A limit on a program's resources or emptyDir", "it is not enforced")
 PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI, network or block volume", "it is an empty directory, or absent")
+PROGRAM_VOLUME_ACCESS: Final = Gap("A program's emptyDir mode or projected file owner", "it is not applied")
 PROGRAM_NAMESPACES: Final = Gap("A program's host port or shared namespace", "it has its own network and processes")
 PROGRAM_HOSTNAME: Final = Gap("A program's setHostnameAsFQDN or hostnameOverride", "it has the usual host name")
 PROGRAM_TERMINAL: Final = Gap("A program's standard input or terminal", "it reads an empty input")
 PROGRAM_GRPC_PROBE: Final = Gap(
-    "A program's gRPC probe", "it passes if the port accepts a connection", category=Category.ASSUMED_SUCCESS
+    "A program's gRPC or HTTP/2 probe", "it passes if the port accepts a connection", category=Category.ASSUMED_SUCCESS
 )
 NETWORK_POLICY: Final = Gap("A NetworkPolicy for a program", "all traffic between pods is allowed")
 DATAGRAM_SERVICE: Final = Gap("A UDP or SCTP port of a Service", "programs reach it only at the address of a pod")
@@ -165,6 +166,7 @@ GAPS: Final = (
     PROGRAM_LOW_PORT,
     PROGRAM_LIMITS,
     PROGRAM_VOLUME,
+    PROGRAM_VOLUME_ACCESS,
     PROGRAM_NAMESPACES,
     PROGRAM_HOSTNAME,
     PROGRAM_TERMINAL,

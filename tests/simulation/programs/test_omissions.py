@@ -38,6 +38,11 @@ MOUNT = {"volumeMounts": [{"name": "a", "mountPath": "/a"}]}
         ({}, {"setHostnameAsFQDN": True}, gaps.PROGRAM_HOSTNAME),
         ({"stdin": True}, {}, gaps.PROGRAM_TERMINAL),
         ({"livenessProbe": {"grpc": {"port": 1}}}, {}, gaps.PROGRAM_GRPC_PROBE),
+        ({"livenessProbe": {"httpGet": {"port": 1, "protocol": "HTTP2"}}}, {}, gaps.PROGRAM_GRPC_PROBE),
+        ({"livenessProbe": {"httpGet": {"port": 1, "protocol": "HTTP1"}}}, {}, None),
+        (MOUNT, {"volumes": [{"name": "a", "emptyDir": {"mode": 0o700}}]}, gaps.PROGRAM_VOLUME_ACCESS),
+        (MOUNT, {"volumes": [{"name": "a", "secret": {"items": [{"user": 1}]}}]}, gaps.PROGRAM_VOLUME_ACCESS),
+        (MOUNT, {"volumes": [{"name": "a", "secret": {"items": [{"key": "user"}]}}]}, None),
         ({"livenessProbe": {"exec": {"command": ["true"]}}}, {}, None),
     ],
 )

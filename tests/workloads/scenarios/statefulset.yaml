@@ -242,3 +242,25 @@ steps:
   - patch: StatefulSet/db
     pod: {image: "app:3", fate: succeed}
   - check: all are updated
+---
+name: recreate
+shows: With Recreate, all old pods are gone before the first new one starts, and a condition shows the progress.
+compare: [StatefulSet, Pod]
+steps:
+  - create: StatefulSet/db
+    spec: {replicas: 3, updateStrategy: {type: Recreate}}
+  - check: three pods are ready, without a condition
+  - patch: Pod/db-1
+    metadata: {finalizers: [example.com/hold]}
+  - patch: StatefulSet/db
+    pod: {image: "app:2", fate: pending}
+  - check: an old pod holds back the new ones
+  - patch: Pod/db-1
+    metadata: {finalizers: null}
+  - check: the first new pod waits
+  - patch: StatefulSet/db
+    pod: {image: "app:3", fate: succeed}
+  - check: a corrected template replaces the stuck pod
+  - patch: StatefulSet/db
+    spec: {replicas: 4}
+  - check: scaling leaves the condition alone

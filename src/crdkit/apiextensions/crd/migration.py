@@ -7,7 +7,9 @@ from typing import Final
 from crdkit.apiextensions.crd.conditions import Condition, with_conditions
 from crdkit.apiextensions.crd.defaulting import storage_versions
 from crdkit.apimachinery.meta.conditions import find_condition
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 
 _TYPE: Final = "StorageMigrating"
 _UPDATED: Final = "The migration has succeeded and the stored versions have been updated"
@@ -28,18 +30,20 @@ def start_generation(crd: JsonObject) -> int | None:
     return condition.get("observedGeneration") if condition.get("status") == "True" else None
 
 
-def finish(crd: JsonObject, now: str, *, succeeded: bool, started_at_generation: int | None) -> JsonObject:
+def finish(
+    crd: JsonObject, now: str, kube: KubeVersion, *, succeeded: bool, started_at_generation: int | None
+) -> JsonObject:
     """Return a copy of a CRD whose status records the end of a storage version migration.
 
     The old versions are also removed from ``status.storedVersions``, unless the CRD's generation changed during the
-    migration. Kubernetes removes them even after a failed migration, so this does too.
+    migration. Older releases remove them even after a failed migration.
     """
     unchanged = started_at_generation == crd["metadata"].get("generation")
     reason, message = "MigrationFailed", "The migration has failed"
     if succeeded:
         reason, message = "MigrationSucceeded", _UPDATED if unchanged else _CHANGED
     updated = _set_observed_generation(with_conditions(crd, Condition(_TYPE, "False", reason, message), now=now))
-    if unchanged:
+    if unchanged and (succeeded or not kube.has(Feature.FAILED_MIGRATION_KEEPS_VERSIONS)):
         updated["status"]["storedVersions"] = storage_versions(updated["spec"])
     return updated
 

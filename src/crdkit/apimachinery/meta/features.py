@@ -70,6 +70,7 @@ class Feature(enum.Enum):
     MIGRATION_UPDATES_CRD = "1.36", "A storage version migration updates the CRD's conditions and storedVersions."
     MIGRATION_RUNS_AT_ONCE = "1.36", "A migration is Running before its resource is found, with other reasons."
     MIGRATION_OPTIONAL_VERSION = "1.36", "A migration's status needs no resourceVersion, so it can fail early."
+    FAILED_MIGRATION_KEEPS_VERSIONS = "1.38", "A migration that has failed leaves a CRD's storedVersions alone."
     MIGRATION_SUCCESS_MESSAGE = "1.37", "The Succeeded condition of a migration has a message."
     MIGRATION_API_BY_DEFAULT = "1.37", "StorageVersionMigration is served without being enabled."
     TERMINATING_CRD_FORBIDS_CREATE = "1.34", "Creating under a terminating CRD is 403 instead of 405, even by apply."

@@ -129,7 +129,9 @@ class StorageMigrationController(Controller):
         await asyncio.sleep(earliest_end - asyncio.get_running_loop().time())
         await self._update_crd(
             target,
-            lambda crd: crd_migration.finish(crd, time.now(), succeeded=not failure, started_at_generation=generation),
+            lambda crd: crd_migration.finish(
+                crd, time.now(), kube, succeeded=not failure, started_at_generation=generation
+            ),
         )
         await self._update_status(name, lambda migration: mark_finished(migration, time.now(), failure, kube))
 

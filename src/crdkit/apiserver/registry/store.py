@@ -12,6 +12,7 @@ from functools import partial
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import StatusError, already_exists, unknown
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
@@ -151,10 +152,13 @@ class Store:
             ctx.canonical = False  # Fields copied from the old object have the defaults of another version.
         stored = _with_applied_values(ctx, new)
         if resource.main.strategy.should_delete_during_update(new, old):
+            revision = entry.revision
             if not ctx.options.dry_run:
-                await self.remove(resource, entry, old)
+                removal = await self.remove(resource, entry, old)
                 ctx.request.changed = True
-            return await _render_finalized(ctx, endpoint, stored, entry.revision)
+                if self.kube.has(Feature.DELETION_RESOURCE_VERSION):
+                    revision = removal
+            return await _render_finalized(ctx, endpoint, stored, revision)
         encoded = await _encode(ctx, endpoint, stored)
         may_be_unchanged = stored is new and len(encoded.data) == len(entry.value)
         if may_be_unchanged and await ctx.run(_is_unchanged, ctx.info, encoded.data, entry.value):

@@ -5,7 +5,7 @@ See https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -25,6 +25,7 @@ from crdkit.simulation.objects import (
     REVISION,
     STATEFUL_SET,
     available_at,
+    condition_of,
     controller_reference,
     integer,
     is_deleted,
@@ -35,6 +36,7 @@ from crdkit.simulation.objects import (
     next_available,
     selects,
     uid_of,
+    with_condition,
     with_labels,
     with_metadata,
     with_spec,
@@ -67,6 +69,13 @@ def first_updated(stateful_set: JsonObject) -> int:
     return ordinals(stateful_set).start + partition
 
 
+def _to_recreate(stateful_set: JsonObject, pods: Iterable[JsonObject], latest: str) -> list[JsonObject]:
+    """Return the pods that must be gone before the Recreate strategy creates any. With other strategies, none must."""
+    if stateful_set["spec"]["updateStrategy"]["type"] != "Recreate":
+        return []
+    return [pod for pod in pods if labels_of(pod).get(REVISION_LABEL) != latest]
+
+
 def next_changes(stateful_set: JsonObject, pods: Mapping[int, JsonObject], latest: str, now: float) -> PodChanges:
     """Decide which pods of a StatefulSet to create or delete next. ``latest`` names the revision to update to."""
     spec, wanted = stateful_set["spec"], ordinals(stateful_set)
@@ -75,6 +84,8 @@ def next_changes(stateful_set: JsonObject, pods: Mapping[int, JsonObject], lates
         pod = pods.get(ordinal)
         return pod is not None and not is_deleted(pod) and available_at(pod, spec.get("minReadySeconds", 0)) <= now
 
+    if outdated := _to_recreate(stateful_set, pods.values(), latest):
+        return PodChanges(delete=[pod for pod in outdated if not is_deleted(pod)])
     surplus = sorted((ordinal for ordinal in pods if ordinal not in wanted), reverse=True)
     if spec["podManagementPolicy"] == "Parallel":
         considered = [*wanted, *surplus]
@@ -90,7 +101,7 @@ def next_changes(stateful_set: JsonObject, pods: Mapping[int, JsonObject], lates
         [index for index in considered if index not in pods], [pod for pod in doomed if not is_deleted(pod)]
     )
     is_waiting = spec["podManagementPolicy"] != "Parallel" and (considered or surplus)
-    if any(changes) or is_waiting or spec["updateStrategy"]["type"] == "OnDelete":
+    if any(changes) or is_waiting or spec["updateStrategy"]["type"] != "RollingUpdate":
         return changes
     for ordinal in reversed(range(first_updated(stateful_set), wanted.stop)):
         if labels_of(pods[ordinal]).get(REVISION_LABEL) != latest and not is_deleted(pods[ordinal]):
@@ -153,9 +164,17 @@ def status_of(
     revisions = [labels_of(pod).get(REVISION_LABEL) for pod in pods if not is_deleted(pod)]
     ready = sum(map(is_ready, pods))
     can_complete = spec["updateStrategy"]["type"] == "RollingUpdate" or kube.has(Feature.ON_DELETE_UPDATE_COMPLETES)
-    if can_complete and min(revisions.count(latest), ready) >= spec["replicas"]:
+    is_complete = can_complete and min(revisions.count(latest), ready) >= spec["replicas"]
+    status: JsonObject = stateful_set["status"]
+    if spec["updateStrategy"]["type"] == "Recreate":
+        is_complete &= len(pods) == spec["replicas"]
+        has_old_pods = bool(_to_recreate(stateful_set, pods, latest))
+        status = _with_progress(
+            status, now, has_old_pods=has_old_pods, is_complete=is_complete, is_new=current != latest
+        )
+    if is_complete:
         current = latest
-    status: JsonObject = stateful_set["status"] | {
+    status = status | {
         "observedGeneration": stateful_set["metadata"]["generation"],
         "replicas": len(pods),
         "readyReplicas": ready,
@@ -166,6 +185,22 @@ def status_of(
         "updatedReplicas": revisions.count(latest),
     }
     return {"collisionCount": 0} | status
+
+
+def _with_progress(
+    status: JsonObject, now: float, *, has_old_pods: bool, is_complete: bool, is_new: bool
+) -> JsonObject:
+    """Return a status with the Progressing condition of the Recreate strategy. ``is_new`` is true during an update."""
+    if has_old_pods:
+        message = "Deleting old revision pods"
+    elif is_complete and (is_new or condition_of(status, "Progressing")):
+        message = "All pods recreated successfully"
+        return with_condition(status, "Progressing", False, now, reason="RecreateCompleted", message=message)
+    elif is_new:
+        message = "Waiting for new-revision pods to be created"
+    else:
+        return status
+    return with_condition(status, "Progressing", True, now, reason="RecreateInProgress", message=message)
 
 
 class StatefulSetController(RevisionController):

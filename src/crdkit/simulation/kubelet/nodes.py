@@ -27,9 +27,11 @@ _NODE_NETWORK: Final = IPv4Network("240.1.0.0/16")
 _KUBELET_PORT: Final = 10250
 _LEASE_SECONDS: Final = 40
 _DECLARED_GATES: Final = (
+    "DRAOptionalNodeOperations",
     "ExtendWebSocketsToKubelet",
     "InPlacePodLevelResourcesVerticalScaling",
     "InPlacePodVerticalScalingInitContainers",
+    "InPlacePodVerticalScalingMemoryBackedVolumes",
     "RestartAllContainersOnContainerExits",
 )
 """The feature gates that a kubelet lists in ``status.declaredFeatures`` if they are on, which must be sorted."""

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.simulation import gaps
 from crdkit.simulation.objects import selects
+from crdkit.simulation.programs.containers.actions import uses_http2
 from crdkit.simulation.programs.options import Isolation
 from crdkit.simulation.programs.sandboxes import security
 from crdkit.simulation.programs.sandboxes.variables import PROBES
@@ -70,7 +71,7 @@ def _container_gaps(container: JsonObject, isolation: Isolation) -> Iterator[gap
         yield gaps.PROGRAM_NAMESPACES
     if not isolation.has_low_ports and any(port["containerPort"] < 1024 for port in container.get("ports", ())):
         yield gaps.PROGRAM_LOW_PORT
-    if any("grpc" in container.get(probe, ()) for probe in PROBES):
+    if any(uses_http2(container.get(probe, {})) for probe in PROBES):
         yield gaps.PROGRAM_GRPC_PROBE
     if container.get("stdin") or container.get("tty"):
         yield gaps.PROGRAM_TERMINAL
@@ -83,3 +84,12 @@ def _volume_gaps(volume: JsonObject) -> Iterator[gaps.Gap]:
         yield gaps.PROGRAM_VOLUME
     if "sizeLimit" in volume.get("emptyDir", ()):
         yield gaps.PROGRAM_LIMITS
+    if "mode" in volume.get("emptyDir", ()) or any(_names_owner(volume.get(field)) for field in PROJECTED):
+        yield gaps.PROGRAM_VOLUME_ACCESS
+
+
+def _names_owner(value: Json) -> bool:
+    """Return whether a volume's source, or any part of it, sets the user who owns its files."""
+    if isinstance(value, dict):
+        return any(name in ("user", "defaultUser") or _names_owner(part) for name, part in value.items())
+    return isinstance(value, list) and any(map(_names_owner, value))

@@ -54,7 +54,7 @@ class Failure(NamedTuple):
 
 
 async def perform(handler: JsonObject, target: Target, timeout_seconds: float | None = None) -> Failure | None:
-    """Perform the action in a probe or hook. Return None if it succeeds. A gRPC probe only connects."""
+    """Perform the action in a probe or hook. Return None if it succeeds. A gRPC or HTTP/2 probe only connects."""
     if "httpGet" in handler:
         await http_client.load()  # This must not count against the timeout.
     try:
@@ -85,6 +85,11 @@ def port_of(handler: JsonObject, container: JsonObject) -> int | str:
     named_ports: dict[object, int] = {port.get("name"): port["containerPort"] for port in container.get("ports", ())}
     wanted: int | str = _network_action(handler)["port"]
     return named_ports.get(wanted, wanted)
+
+
+def uses_http2(handler: JsonObject) -> bool:
+    """Return whether a probe uses gRPC or plain HTTP/2."""
+    return "grpc" in handler or handler.get("httpGet", {}).get("protocol") == "HTTP2"
 
 
 def _network_action(handler: JsonObject) -> JsonObject:
@@ -130,7 +135,7 @@ async def _connect(handler: JsonObject, target: Target) -> Failure | None:
         return Failure(message, is_permanent=True, is_error=True, explanation=f"the container has no port named {port}")
     host = action.get("host") or target.address
     try:
-        if "httpGet" in handler:
+        if "httpGet" in handler and not uses_http2(handler):
             return await _get(action, host, port, target)
         _, writer = await target.connect(host, port)
     except (OSError, ValueError) as error:
