@@ -11,10 +11,10 @@ case $CRDKIT_COMMAND in
 esac
 
 if [ "$entrypoint" = env ]; then
-  exec "$@"
+  exec "${@:-sh}"
 fi
 if [ "${1-}" = test-webserver ]; then
-  # It serves the image's files, and probes ask for this one.
-  cd "$(mktemp -d)" && touch localhost.crt
+  # It serves the image's files, and probes ask for this one. Only the container sees what it writes there.
+  touch /localhost.crt
 fi
 exec "$entrypoint" "${@:-pause}"

@@ -16,7 +16,7 @@ _TITLES_BY_REASON: Final = {
         "Kubectl client Update Demo should scale a replication controller",
     ),
     "It keeps a file in a hostPath volume, which is an empty directory for each pod.": (
-        "Job should run a job to completion when tasks sometimes fail and are not locally restarted",
+        "Job should allow to use a pod failure policy to ignore failure matching on DisruptionTarget condition",
     ),
     "A podCertificate projection is not simulated.": (
         f"{_EXPIRATION} default life time (24h) when MaxExpirationSeconds is not set",
@@ -25,8 +25,7 @@ _TITLES_BY_REASON: Final = {
         "Projected PodCertificate should honor UserAnnotations for SPIFFE URI path",
     ),
     "A program's standard input is not simulated.": (
-        "Kubectl client Simple pod should support inline execution and attach",
-        "Kubectl client Simple pod should support inline execution and attach with websockets or fallback to spdy",
+        "WebSocket streaming should attach over the WebSocket v5.channel.k8s.io subprotocol",
     ),
     "API Priority and Fairness is not enforced.": (
         f"{_FAIRNESS} can be classified by adding FlowSchema and PriorityLevelConfiguration",
