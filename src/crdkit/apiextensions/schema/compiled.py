@@ -17,6 +17,7 @@ from crdkit.apiextensions.schema.list_types import UniqueLists
 from crdkit.apiextensions.schema.metadata import decode_metadata
 from crdkit.apiextensions.schema.structural import NotStructural, Structural, build
 from crdkit.apiextensions.schema.validation.validator import Validator
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import ErrorKind, FieldError
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
@@ -116,6 +117,11 @@ class CompiledSchema:
     def default_growth(self) -> int:
         """The estimated factor by which this schema's defaults can multiply the number of JSON values in an object."""
         return self._defaulter.growth
+
+    @cached_property
+    def has_null_values(self) -> bool:
+        """Whether an object in the schema, such as a default, has a field whose value is null."""
+        return b":null" in json.encode(self.schema)
 
     @cached_property
     def has_embedded(self) -> bool:

@@ -20,7 +20,6 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.directories import write_private
 from crdkit.apiserver.observability.trace_format import HEADER, LineEncoder, encode_line, redact_lines
 from crdkit.apiserver.trace.entries import AnyEntry, Change, Delivery
-from crdkit.apiserver.trace.retention import Kept
 from crdkit.apiserver.trace.secrets import Redactor
 from crdkit.apiserver.trace.trace import DELIVERY_SECONDS, Excerpt, Trace
 
@@ -46,7 +45,7 @@ def _encode_section(
 ) -> Iterator[bytes]:
     yield encode_line({"type": "section", **description, "omitted": excerpt.omitted})
     for kept in excerpt.entries:
-        yield encoder.encode(kept, redactor)
+        yield encoder.encode(kept.entry, redactor, kept.repeats)
 
 
 def draft_secrets(path: Path) -> set[str]:
@@ -145,7 +144,7 @@ class TraceFile:
         if self._pending:
             self._wake.set()
         # A thread that runs Python code would contend with the event loop for the GIL. Searching and writing do not.
-        lines = [self._encoder.encode(Kept(entry), redactor) async for entry in time_sliced(ready)]
+        lines = [self._encoder.encode(entry, redactor) async for entry in time_sliced(ready)]
         await asyncio.to_thread(self._append_entries, self._protected(lines, redactor))
 
     def _is_complete(self, entry: AnyEntry) -> bool:

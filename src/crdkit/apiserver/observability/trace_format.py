@@ -17,8 +17,16 @@ from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apimachinery.scheme.kinds import SECRET
 from crdkit.apiserver.managedfields.manager_names import manager_name
 from crdkit.apiserver.storage.types import Entry, Revision
-from crdkit.apiserver.trace.entries import Change, Delivery, Note, RequestEntry, Subject, Wait, subject_of
-from crdkit.apiserver.trace.retention import Kept
+from crdkit.apiserver.trace.entries import (
+    AnyEntry,
+    Change,
+    Delivery,
+    Note,
+    RequestEntry,
+    Subject,
+    Wait,
+    subject_of,
+)
 from crdkit.apiserver.trace.secrets import Redactor
 
 FORMAT: Final = "crdkit-trace"
@@ -45,9 +53,8 @@ class LineEncoder:
         self._revisions: dict[str, Revision] = {}
         """The last revision of each object that the earlier lines have."""
 
-    def encode(self, kept: Kept, redactor: Redactor) -> bytes:
-        """Return the line for an entry. It still has to pass through `redact_lines`."""
-        entry = kept.entry
+    def encode(self, entry: AnyEntry, redactor: Redactor, repeats: int = 0) -> bytes:
+        """Return the line for an entry and its `Kept.repeats`. It still has to pass through `redact_lines`."""
         if isinstance(entry, Change):
             fields = self._change_fields(entry, redactor)
         elif isinstance(entry, Note):
@@ -59,7 +66,7 @@ class LineEncoder:
         else:
             fields = _request_fields(entry, redactor)
         fields["time"] = entry.time  # A wait can begin within a millisecond of a write, and rounding is slow.
-        fields["repeats"] = kept.repeats
+        fields["repeats"] = repeats
         return encode_line(fields)
 
     def _change_fields(self, change: Change, redactor: Redactor) -> JsonObject:

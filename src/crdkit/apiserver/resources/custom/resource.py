@@ -129,8 +129,11 @@ class CustomResource(Resource):
         status = (self.served.schema.get("properties") or {}).get("status") or {}
         if "status" not in obj and status.get("default") is not None:
             return False
-        # Apply stores nulls and unknown fields that reading drops. ``obj`` is already encoded, so pruning is harmless.
-        return ctx.applied is None or (b":null" not in encoded.data and not schema.prune(obj))
+        # Apply and defaults can store nulls that reading drops.
+        if (ctx.applied is not None or schema.has_null_values) and b":null" in encoded.data:
+            return False
+        # Apply also stores unknown fields. ``obj`` is already encoded, so pruning is harmless.
+        return ctx.applied is None or not schema.prune(obj)
 
     @override
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
