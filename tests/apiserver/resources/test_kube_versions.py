@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37, KubeVersion
+from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37, V1_38, KubeVersion
 from tests.support.apiserver.objects import Objects
 from tests.support.apiserver.registry import CRDS, MERGE, Api, Json, kiln, kiln_crd
 from tests.support.apiserver.resources import create_errors, resource_of
@@ -265,3 +265,43 @@ async def test_new_csi_token_requests_cause_a_warning(objects: Objects, count: i
     spec = {"tokenRequests": [{"audience": "a"}]}
     assert len((await objects.patch("CSIDriver", spec=spec)).warnings) == count
     assert (await objects.patch("CSIDriver", spec=spec)).warnings == []
+
+
+@pytest.mark.parametrize(("kube", "has_version"), [(V1_37, False), (V1_38, True)])
+async def test_resource_version_in_the_status_of_a_deletion(api: Api, has_version: bool) -> None:
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    metadata = (await api.request("delete", "a")).body["metadata"]
+    latest = (await api.request("list")).body["metadata"]["resourceVersion"]
+    assert metadata == ({"resourceVersion": latest} if has_version else {})
+
+
+@pytest.mark.parametrize(("kube", "is_latest"), [(V1_37, False), (V1_38, True)])
+async def test_resource_version_after_removing_the_last_finalizer(api: Api, is_latest: bool) -> None:
+    await api.create_crd()
+    await api.request("create", body=kiln() | {"metadata": {"name": "a", "finalizers": ["example.com/keep"]}})
+    await api.request("delete", "a")
+    response = await api.request("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)
+    latest = (await api.request("list")).body["metadata"]["resourceVersion"]
+    assert (response.body["metadata"]["resourceVersion"] == latest) == is_latest
+
+
+@pytest.mark.parametrize(
+    ("kube", "count"), [(V1_37, 1), (V1_38, 0), (V1_38._replace(flipped_gates=frozenset({"ShardedListAndWatch"})), 1)]
+)
+async def test_shard_selector_needs_its_gate(api: Api, count: int) -> None:
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    selector = "shardRange(object.metadata.namespace,'0x0000000000000000','0x0000000000000001')"
+    assert len((await api.request("list", query=f"shardSelector={selector}")).body["items"]) == count
+
+
+@pytest.mark.parametrize(("kube", "key"), [(V1_37, r'v:"a\u003cb"'), (V1_38, 'v:"a<b"')])
+async def test_spelling_of_an_owned_item_does_not_affect_its_ownership(api: Api, key: str) -> None:
+    tags = {"type": "array", "x-kubernetes-list-type": "set", "items": {"type": "string"}}
+    await api.create_crd(schema={"type": "object", "properties": {"tags": tags}})
+    options = {"type": "application/apply-patch+yaml", "query": "fieldManager=one"}
+    created = await api.request("patch", "a", kiln(tags=["a<b"]), **options)
+    assert created.body["metadata"]["managedFields"][0]["fieldsV1"] == {"f:tags": {key: {}}}
+    assert (await api.request("patch", "a", kiln(tags=["a<b"]), **options)).body == created.body
+    assert (await api.request("patch", "a", kiln(tags=["c"]), **options)).body["tags"] == ["c"]

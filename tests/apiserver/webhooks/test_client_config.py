@@ -6,6 +6,7 @@ import base64
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_37, V1_38, KubeVersion
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.options.syntax import parse_services
@@ -47,3 +48,8 @@ def test_services_are_found_by_name_and_namespace():
 def test_malformed_service_mapping(mapping):
     with pytest.raises(ValueError, match=r"is not of the form name\.namespace=host:port"):
         ServiceResolver(parse_services([mapping]))
+
+
+@pytest.mark.parametrize(("kube", "path"), [(V1_37, "/a%20b"), (V1_38, "/a%2520b")])
+def test_escapes_in_the_path_of_a_url(kube: KubeVersion, path: str) -> None:
+    assert ClientConfig.parse({"url": "https://example.com/a%20b"}, kube).path == path
