@@ -121,4 +121,10 @@ def environment(version: KubeVersion, *, stored: bool = False) -> Environment:
     ``stored`` for expressions that are already in the cluster, which may use all of them.
     """
     known = version if stored else version.previous
-    return Environment(libraries(known, version), version)
+    return _environment(tuple(libraries(known, version)), version)
+
+
+@functools.cache
+def _environment(libraries: tuple[Library, ...], version: KubeVersion) -> Environment:
+    """Return a CEL compiler. New and stored expressions share it if they can, and are then compiled only once."""
+    return Environment(libraries, version)

@@ -51,7 +51,8 @@ async def test_stock_uvicorn_serves_objects_and_errors(url: str) -> None:
     code, body = await asyncio.to_thread(get, url, "/api/v1/namespaces/default")
     assert (code, json.loads(body)["metadata"]["name"]) == (200, "default")
     assert (await asyncio.to_thread(get, url, "/api/v1/namespaces/%20"))[0] == 404
-    assert await asyncio.to_thread(get, url, "/nope") == (404, b"404 page not found\n")
+    code, body = await asyncio.to_thread(get, url, "/nope")
+    assert (code, json.loads(body)["message"]) == (404, "404 page not found")
 
 
 @pytest.mark.slow

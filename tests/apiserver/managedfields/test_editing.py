@@ -65,7 +65,7 @@ def test_elements_are_canonicalized(scenario: Scenario) -> None:
     scenario.edit(
         [entry("eve", {"f:l": {'k:{"b": 1.0,  "a":"<"}': {}, "v: 2.50": {}, "i:007": None, "z:": {}, ".": {}}})]
     )
-    assert scenario.entries[0]["fieldsV1"] == {"f:l": {".": {}, "i:7": {}, 'k:{"a":"\\u003c","b":1}': {}, "v:2.5": {}}}
+    assert scenario.entries[0]["fieldsV1"] == {"f:l": {".": {}, "i:7": {}, 'k:{"a":"<","b":1}': {}, "v:2.5": {}}}
 
 
 def test_empty_entry_is_dropped(scenario: Scenario) -> None:

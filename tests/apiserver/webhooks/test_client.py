@@ -11,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
+from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.webhooks import network_errors, transport
 from crdkit.apiserver.webhooks.caller import CallFailed, WebhookResponse
 from crdkit.apiserver.webhooks.client import HttpCaller
@@ -382,7 +383,9 @@ async def test_certificate_with_the_subject_of_its_ca(caller, authority, tmp_pat
 async def test_envtest_leaf_certificate_bundle_and_double_slash(caller, authority, context, tmp_path):
     leaf = (tmp_path / "server.pem").read_bytes().partition(b"-----END PRIVATE KEY-----\n")[2]
     async with webhook_server(OK, context) as server, webhook_server(OK, authority.issue(tmp_path)) as sibling:
-        config = ClientConfig.parse({"url": f"{server.url}//mutate", "caBundle": base64.b64encode(leaf).decode()})
+        config = ClientConfig.parse(
+            {"url": f"{server.url}//mutate", "caBundle": base64.b64encode(leaf).decode()}, DEFAULT
+        )
         assert (await caller.post(config, b"{}", timeout_seconds=30)).status == 200
         assert "unknown authority" in await failure(caller, replace(config, host=sibling.host))
     assert server.requests[0].path == "/mutate?timeout=30s"

@@ -27,11 +27,12 @@ from crdkit.options.syntax import parse_services
     ],
 )
 def test_request_url(config, url):
-    assert ClientConfig.parse(config).url(30) == url
+    assert ClientConfig.parse(config, V1_37).url(30) == url
 
 
 def test_blank_ca_bundle_is_empty():
-    assert ClientConfig.parse({"url": "https://a", "caBundle": base64.b64encode(b" \n").decode()}).ca_bundle == b""
+    config = {"url": "https://a", "caBundle": base64.b64encode(b" \n").decode()}
+    assert ClientConfig.parse(config, V1_37).ca_bundle == b""
 
 
 def test_services_are_found_by_name_and_namespace():

@@ -35,15 +35,15 @@ def test_types(expression: str, type_: str) -> None:
 
 
 def test_a_leading_dot_skips_comprehension_variables() -> None:
-    assert first_message("[1, 2].all(x, .x > 0)") == "undeclared reference to '.x' (in container '')"
+    assert first_message("[1, 2].all(x, .x > 0)") == "undeclared reference to '.x'"
     assert compiled("[1].all(x, .x.y == 1)", x=map_of(STRING, INT)).variables == {"x"}
 
 
 @pytest.mark.parametrize(
     ("expression", "message"),
     [
-        ("x", "undeclared reference to 'x' (in container '')"),
-        ("f(1)", "undeclared reference to 'f' (in container '')"),
+        ("x", "undeclared reference to 'x'"),
+        ("f(1)", "undeclared reference to 'f'"),
         ("1 + 'a'", "found no matching overload for '_+_' applied to '(int, string)'"),
         ("1 == 1.0", "found no matching overload for '_==_' applied to '(int, double)'"),
         ("'a'.startsWith(1)", "found no matching overload for 'startsWith' applied to 'string.(int)'"),
@@ -58,7 +58,7 @@ def test_a_leading_dot_skips_comprehension_variables() -> None:
         ("{'a': 1, 2: 2}", "expected type 'string' but found 'int'"),
         ("[?1]", "expected type 'optional_type(int)' but found 'int'"),
         ("int{}", "'int' is not a message type"),
-        ("Foo{}", "undeclared reference to 'Foo' (in container '')"),
+        ("Foo{}", "undeclared reference to 'Foo'"),
         ("duration('x')", "invalid duration argument"),
         ("timestamp('x')", "invalid timestamp argument"),
         ("'a'.matches('(')", "invalid matches argument"),
@@ -76,17 +76,14 @@ def test_messages(expression: str, message: str) -> None:
 
 def test_errors_are_in_source_order() -> None:
     assert compile_errors("f(y) +\n  x") == (
-        "ERROR: <input>:1:2: undeclared reference to 'f' (in container '')\n | f(y) +\n | .^\n"
-        "ERROR: <input>:1:3: undeclared reference to 'y' (in container '')\n | f(y) +\n | ..^\n"
-        "ERROR: <input>:2:3: undeclared reference to 'x' (in container '')\n |   x\n | ..^"
+        "ERROR: <input>:1:2: undeclared reference to 'f'\n | f(y) +\n | .^\n"
+        "ERROR: <input>:1:3: undeclared reference to 'y'\n | f(y) +\n | ..^\n"
+        "ERROR: <input>:2:3: undeclared reference to 'x'\n |   x\n | ..^"
     )
 
 
 def test_the_caret_line_uses_wide_dots_under_non_ascii_characters() -> None:
-    assert (
-        compile_errors("'é' + x")
-        == "ERROR: <input>:1:7: undeclared reference to 'x' (in container '')\n | 'é' + x\n | .\uff0e....^"
-    )
+    assert compile_errors("'é' + x") == "ERROR: <input>:1:7: undeclared reference to 'x'\n | 'é' + x\n | .\uff0e....^"
 
 
 def test_the_101st_error_is_only_counted() -> None:

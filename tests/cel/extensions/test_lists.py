@@ -48,9 +48,9 @@ def test_unavailable_before_1_34() -> None:
     assert "undeclared reference to 'distinct'" in compile_errors("[1].distinct()", V1_33)
 
 
-def test_a_failing_sort_key_panics() -> None:
+def test_a_failing_sort_key_panics_in_1_36() -> None:
     with pytest.raises(Panic, match="missing method Add"):
-        compiled("[0, 1].sortBy(x, 1 / x) == [] || true").program().evaluate({})
+        compiled("[0, 1].sortBy(x, 1 / x) == [] || true", V1_36).program().evaluate({})
 
 
 def test_a_huge_range_exceeds_the_cost_limit_in_1_36() -> None:

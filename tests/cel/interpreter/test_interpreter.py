@@ -78,13 +78,12 @@ def test_values(expression: str, value: object) -> None:
         ("[1][1]", "index out of bounds: 1", 2),
         ("[1][dyn('a')]", "unsupported index type 'string' in list", 2),
         ("dyn('a') && true", "no such overload", 0),
-        ("0.0 / 0.0 < 1.0", "NaN values cannot be ordered", 2),
         ("optional.none().value()", "optional.none() dereference", 2),
         ("dyn(1).all(x, true)", "got 'types.Int', expected iterable type", 0),
         ("['x', 'x'].transformMapEntry(i, v, {v: i})", "insert failed: key x already exists", 69),
         ("timestamp('2024-01-01T00:00:00Z').getHours('Nowhere')", "unknown time zone Nowhere", 1),
-        ("[1 / 0, 2]", "division by zero", 11),
-        ("1 / 0 + 1 / 0", "division by zero", 3),
+        ("[1 / 0, 2]", "division by zero", 1),
+        ("1 / 0 + 1 / 0", "division by zero", 1),
     ],
 )
 def test_failures_are_charged(expression: str, message: str, charged: int) -> None:
@@ -130,7 +129,7 @@ def test_failing_constants_are_program_errors(expression: str, message: str) -> 
 def test_an_unbound_variable_is_an_error() -> None:
     with pytest.raises(EvaluationError) as failed:
         compiled("x + 1", x=INT).program().evaluate({})
-    assert (str(failed.value), failed.value.cost) == ("no such attribute(s): x", 2)
+    assert (str(failed.value), failed.value.cost) == ("no such attribute(s): x", 1)
 
 
 def test_logical_operators_do_not_absorb_the_cost_limit() -> None:

@@ -11,7 +11,7 @@ import click
 import pytest
 from click.testing import CliRunner, Result
 
-from crdkit.apimachinery.meta.version import SUPPORTED
+from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED
 from crdkit.cli.main import main
 from scripts.support.etcd import free_ports
 from scripts.support.waiting import TIMEOUT, wait_until
@@ -144,7 +144,7 @@ def test_a_permanent_directory_takes_and_keeps_no_download() -> None:
     assert not versions.stat().st_mode & 0o222
     versions.chmod(0o755)
     (versions / "1.99.0-linux-amd64").mkdir()
-    assert [path.name.partition("-")[0] for path in (assets() / "k8s").iterdir()] == ["1.37.0"]
+    assert [path.name.partition("-")[0] for path in (assets() / "k8s").iterdir()] == [f"{DEFAULT}.0"]
 
 
 @pytest.mark.slow

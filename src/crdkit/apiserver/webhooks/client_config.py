@@ -50,8 +50,10 @@ class ClientConfig:
         from crdkit.apimachinery.gocompat import net_url  # noqa: PLC0415 (start-up time)
 
         url = net_url.parse(client_config["url"], net_url.LENIENT)
-        path = url.escaped_path if kube.has(Feature.WEBHOOK_PATH_ESCAPED_TWICE) else url.path
-        return cls(url.host, _clean_path(net_url.Url(path=path).escaped_path), None, bundle)
+        path = url.escaped_path
+        if kube.has(Feature.WEBHOOK_PATH_ESCAPED_TWICE):
+            path = path.replace("%", "%25")
+        return cls(url.host, _clean_path(path), None, bundle)
 
     def url(self, timeout_seconds: float) -> str:
         """Return the request URL, which passes the timeout to the webhook."""
