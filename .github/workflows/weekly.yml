@@ -8,6 +8,9 @@ on:
 permissions:
   contents: read
 
+env:
+  GOTOOLCHAIN: auto  # A release of Kubernetes can need a newer Go than the one that make tools installs.
+
 jobs:
   check:
     runs-on: ubuntu-24.04
