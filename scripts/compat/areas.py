@@ -75,6 +75,7 @@ AREAS: Final = {
                 _NO_POD_LEVEL_RESIZE,
                 "--feature-gates=PodLevelResourcesFixDefaulting=false,PodLevelResourcesFixKubeletQOSClass=false",
             ),
+            "1.38": (_ALL_APIS,),
         },
     ),
     "plugins": Area(
