@@ -101,6 +101,8 @@ class Sources:
     borrowed: dict[str, set[str]] = field(default_factory=dict)
     """The constants of other packages that each type converts to values of its own."""
     kinds: set[str] = field(default_factory=set)
+    expiring: set[str] = field(default_factory=set)
+    """The kinds that a later release removes. From 1.38, an alpha version has no such release by default."""
 
     def read(self, path: Path) -> None:
         """Add the declarations of a Go file."""
@@ -117,6 +119,11 @@ class Sources:
             self.borrowed.setdefault(f"{package}.{declared}", set()).add(f"{imports.get(qualifier)}.{name}")
         if path.name == "register.go":
             self.kinds |= {f"{package}.{name}" for name in re.findall(r"&(\w+)\{\}", source)}
+
+    def read_lifecycles(self, path: Path) -> None:
+        """Note the kinds for which a generated Go file names the release that removes them."""
+        names = re.findall(r"\*(\w+)\) APILifecycleRemoved", path.read_text(encoding="utf-8"))
+        self.expiring |= {f"{package_name(path.parent.as_posix())}.{name}" for name in names}
 
     def rows(self, name: str) -> list[str]:
         """Return the rows of a type: its heading, then its fields."""
@@ -136,25 +143,25 @@ class Sources:
             apiVersion=name in self.kinds and self._api_version(declaration.package),
             mapType=markers.get("structType", "mapType"),
             unions=_unions(markers, fields),
-            **(self._lifecycle(declaration) if "genclient" in markers else {}),
+            **(self._lifecycle(name, declaration) if "genclient" in markers else {}),
         )
         return [heading, *(f"  {self._field_row(match, declaration)}" for match in fields)]
 
     def _api_version(self, package: str) -> str:
         return f"{self.constants[f'{package}.GroupName']}/{package.partition('.')[2]}".removeprefix("/")
 
-    @staticmethod
-    def _lifecycle(declaration: Declaration) -> dict[str, object]:
+    def _lifecycle(self, name: str, declaration: Declaration) -> dict[str, object]:
         """Return a resource's scope and, for a beta or alpha version, when it is deprecated and removed."""
         scope = {"scope": "Cluster" if "genclient:nonNamespaced" in declaration.markers else "Namespaced"}
         introduced, deprecated, removed, replacement = (
-            declaration.markers.get(f"k8s:prerelease-lifecycle-gen:{name}")
-            for name in ("introduced", "deprecated", "removed", "replacement")
+            declaration.markers.get(f"k8s:prerelease-lifecycle-gen:{marker}")
+            for marker in ("introduced", "deprecated", "removed", "replacement")
         )
         if not introduced or re.search(r"\.v\d+$", declaration.package):
             return dict(scope)
         deprecated = deprecated or _three_releases_after(introduced)
-        removed = removed or _three_releases_after(deprecated)
+        if not removed and name in self.expiring:
+            removed = _three_releases_after(deprecated)
         return {**scope, "deprecated": deprecated, "removed": removed, "replacement": replacement}
 
     def _field_row(self, match: re.Match[str], owner: Declaration) -> str:
@@ -226,7 +233,9 @@ def read_types(tree: Path) -> dict[str, list[str]]:
         if not (paths := sorted((tree / STAGING).glob(f"{pattern}/*.go"))):
             raise SystemExit(f"{tree} has no {STAGING}/{pattern}")
         for path in paths:
-            if not re.search(r"generated|_test\.go", path.name):
+            if path.name == "zz_generated.prerelease-lifecycle.go":
+                sources.read_lifecycles(path)
+            elif not re.search(r"generated|_test\.go", path.name):
                 sources.read(path)
     return {name: sources.rows(name) for name, each in sorted(sources.types.items()) if not each.body.startswith("= ")}
 

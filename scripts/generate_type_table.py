@@ -47,6 +47,9 @@ GATE_CORRECTIONS = {
     # More than the field is dropped, so the kind's strategy does it.
     "core.v1.TypedObjectReference.namespace": "",
     "core.v1.VolumeSource.image": "",
+    # Validation rejects these.
+    "core.v1.PodSpec.podNetwork": "",
+    "core.v1.SeccompProfile.oci": "",
 }
 """The gates without which kube-apiserver drops a field, where its ``+featureGate`` marker is missing or wrong."""
 DROPPED_SINCE = {

@@ -5,6 +5,7 @@ from __future__ import annotations
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme import types
+from crdkit.apimachinery.scheme.decoding import normalize
 
 VERSIONS = list(SUPPORTED)
 
@@ -34,7 +35,7 @@ def sample(expression: str, kube: KubeVersion, *, zero: bool = False, ancestors:
     if expression in LEAVES:
         return LEAVES[expression][zero]
     if expression in ancestors:
-        return {}
+        return normalize(expression, {}, kube=kube)
 
     def child(name: str) -> Json:
         return sample(name, kube, zero=zero, ancestors=(*ancestors, expression))

@@ -52,6 +52,8 @@ class Feature(enum.Enum):
     ALIGNED_INTERNAL_TYPES = "1.37", "Errors show the fields of pods and volumes where the public types have them."
     IMMUTABLE_REFERENCE_WORDING = "1.37", "The errors for a changed roleRef or providerID have the standard wording."
     ACCESS_REVIEW_UNION_ERRORS = "1.37", "An access review without exactly one request has an error at its spec."
+    MORE_DECLARATIVE_ERRORS = "1.38", "Declarative validation rewords more errors, such as those of immutable fields."
+    MASTER_LABEL_WARNING = "1.38", "The warning about the master role of a node says since when it is deprecated."
 
     # CRDs and schemas
     CRD_OBSERVED_GENERATION = "1.36", "The observedGeneration in a CRD's status and conditions is kept."
@@ -154,17 +156,35 @@ class Feature(enum.Enum):
     BINDING_VALIDATES_NODE_NAME = "1.37", "The target of a Binding must be a valid node name."
     BINDING_VALIDATES_METADATA = "1.37.3", "A Binding's labels and annotations are validated as those of a pod."
     FORBIDDEN_EVICTION_CAUSE = "1.37", "An eviction that is forbidden by a budget's pending evictions has a cause."
+    POD_ACTION_RESOURCE_VERSION = "1.38", "The Status of a binding or an eviction has the pod's resourceVersion."
+    STOP_SIGNALS = "1.38", "A container can have a stopSignal."
+    PROBE_PROTOCOL = "1.38", "An httpGet action has a protocol, which a Pod defaults to HTTP1."
+    INIT_LIMITS_FIT_POD = "1.38", "An init container's limits may not exceed those of its pod."
+    PARTIAL_LIMITS_IGNORED = "1.38", "A pod has a total CPU or memory limit only if all containers have one."
+    LIMIT_ONLY_RESOURCES = "1.38", "The resources swap and pids are reserved, and have no requests."
+    SECCOMP_UNION = "1.38", "The oci field of a seccomp profile goes with the type OCI, which is still rejected."
+    RESIZE_MEMORY_VOLUMES = "1.38", "A resize can change the sizeLimit of an emptyDir volume in memory."
+    RESIZE_ERRORS_IN_STAGES = "1.38", "A resize that is otherwise invalid has no errors for immutable fields."
+    RESIZE_WITHOUT_STATUS = "1.38", "A pod can be resized even if its containers' statuses show no resources."
+    ADMIT_ONLY_CHANGED_AMOUNTS = "1.38", "A LimitRange or the size of a node does not reject unchanged amounts."
+    CONTAINER_NAME_IN_STATUS = "1.38", "A new ephemeral container cannot have the name of a container status."
+    POD_UPDATE_LISTS_PLACEMENT = "1.38", "The error for a changed pod spec lists the mutable scheduling fields."
 
     # Nodes and their policies
     RUNTIME_HANDLER_REQUIRED = "1.36", "An empty RuntimeClass handler is a required value instead of an invalid one."
     RUNTIME_TOLERATION_PATHS = "1.35", "The errors for a RuntimeClass's tolerations name that field only once."
     QUOTA_LIMIT_WARNINGS = "1.35", "Creating a quota whose requests exceed its limits returns a warning."
+    QUOTA_CHECKS_POD_LEVEL = "1.38", "Pod-level resources exempt containers from a quota only for those resources."
+    EMPTY_RUNTIME_FIELDS_ADMITTED = "1.38", "Admission treats an empty runtimeClassName or overhead as unset."
+    PRIORITY_IMMUTABLE_WORDING = "1.38", "A change to the value of a PriorityClass has the standard wording."
     SCHEDULER_HIDES_TAINTS = "1.34.2", "The message about an unschedulable pod does not name the untolerated taints."
 
     # Workloads and autoscalers
     STATEFUL_SET_VALIDATES_TEMPLATES = "1.34", "The pod spec and claim templates of a StatefulSet are validated."
     ON_DELETE_UPDATE_COMPLETES = "1.37", "A StatefulSet's currentRevision advances with the OnDelete strategy too."
     STATEFUL_SET_IMMUTABLE_FIELDS = "1.37", "Each changed immutable field of a StatefulSet has an error of its own."
+    STATEFUL_SET_RECREATE = "1.38", "A StatefulSet's update strategy can be Recreate."
+    POD_GROUP_ANNOTATIONS = "1.38", "The annotations that name a workload's pod group are validated and immutable."
     MUTABLE_SUSPENDED_JOBS = "1.36", "A suspended Job's placement and resources may change, even after it has run."
     JOB_CHANGES_NEED_CONDITION = "1.36", "A Job's template can change only with the Suspended condition.", "1.36.2"
     JOB_RESUME_RESETS_START_TIME = "1.33.6 1.34.2", "The status update that resumes a Job may change its startTime."
@@ -192,6 +212,7 @@ class Feature(enum.Enum):
     VOLUME_LIMIT_SCALING = "1.37", "A CSIDriver's preventPodSchedulingIfMissing defaults to false."
     MUTABLE_CSI_NODE_ALLOCATABLE = "1.35", "CSI drivers can update how many volumes a node supports."
     STORAGE_CLASS_IMMUTABLE_WORDING = "1.36", 'Changes to a StorageClass fail with "field is immutable".'
+    STORAGE_ERROR_WORDING = "1.38", "Errors about attachRequired, negative sizes and a missing class are corrected."
 
     # Dynamic resource allocation
     DEVICE_ERROR_PATHS = "1.35", "Duplicates are reported at the list item."
@@ -205,6 +226,8 @@ class Feature(enum.Enum):
     CAPACITY_RANGE_FITS_INT64 = "1.37", "The integers in a validRange with a step must be non-negative int64 values."
     DRIVER_CASE_WARNING = "1.35", "A ResourceSlice whose driver has capital letters causes a warning."
     SLICE_POOL_SELECTOR = "1.37", "ResourceSlices can be selected by spec.pool.name."
+    STRICT_DEVICE_VALUES = "1.38", "Capacities, counters, names, versions and node selectors have more checks."
+    TAINT_SELECTOR_ALL = "1.38", "A DeviceTaintRule selects all devices with all, and an empty selector warns."
 
     # Server-side apply
     PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
@@ -223,6 +246,8 @@ class Feature(enum.Enum):
     CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
     NAMED_AUTHORIZERS = "1.37", 'The reason for not allowing a request begins with the name of the authorizer, "rbac".'
     TOKEN_REQUEST_UID = "1.34", "A TokenRequest has the UID of its ServiceAccount, which acts as a precondition."
+    CERTIFICATE_GENERATIONS = "1.38", "ClusterTrustBundles and PodCertificateRequests have a generation."
+    CERTIFICATE_CONDITION_PATHS = "1.38", "The path of a PodCertificateRequest's condition has no stray dot."
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
     STATIC_ADMISSION_NAMES_REJECTED = "1.37", "Names reserved for manifest-based admission are rejected on create."
 
@@ -250,6 +275,7 @@ GATES: Final = {
     Feature.HPA_GENERATION: "HPAGeneration",
     Feature.HPA_SCALE_TO_ZERO: "HPAScaleToZero",
     Feature.IMAGE_VOLUMES: "ImageVolume",
+    Feature.INIT_LIMITS_FIT_POD: "PodLevelResourcesFixInitContainerLimits",
     Feature.INIT_CONTAINER_RESIZE: "InPlacePodVerticalScalingInitContainers",
     Feature.LATE_POD_LEVEL_DEFAULTS: "PodLevelResourcesFixDefaulting",
     Feature.LIST_FROM_SNAPSHOTS: "ListFromCacheSnapshot",
@@ -259,11 +285,15 @@ GATES: Final = {
     Feature.POD_LEVEL_RESIZE: "InPlacePodLevelResourcesVerticalScaling",
     Feature.POD_LEVEL_RESOURCES: "PodLevelResources",
     Feature.PREFER_SAME_TRAFFIC_DISTRIBUTION: "PreferSameTrafficDistribution",
+    Feature.PROBE_PROTOCOL: "H2CContainerProbe",
     Feature.RELAXED_SERVICE_NAMES: "RelaxedServiceNameValidation",
+    Feature.RESIZE_MEMORY_VOLUMES: "InPlacePodVerticalScalingMemoryBackedVolumes",
     Feature.RESTART_ALL_CONTAINERS: "RestartAllContainersOnContainerExits",
     Feature.SELINUX_MOUNT_OPTION: "SELinuxMount",
     Feature.SERVICE_CIDR_IGNORES_STATUS: "ServiceCIDRStatusFieldWiping",
     Feature.SPREAD_SELECTOR_MERGE: "MatchLabelKeysInPodTopologySpreadSelectorMerge",
+    Feature.STATEFUL_SET_RECREATE: "StatefulSetRecreateStrategy",
+    Feature.STOP_SIGNALS: "ContainerStopSignals",
     Feature.STRICT_IP_VALIDATION: "StrictIPCIDRValidation",
     Feature.UNSAFE_DELETION: "AllowUnsafeMalformedObjectDeletion",
     Feature.VOLUME_LIMIT_SCALING: "VolumeLimitScaling",
@@ -277,6 +307,8 @@ IMPLEMENTED_GATES: Final = frozenset((
     "DeploymentReplicaSetTerminatingReplicas", "DynamicResourceAllocation", "HPAConfigurableTolerance",
     "HostnameOverride", "MutatingAdmissionPolicy", "OpenAPIEnums", "PodObservedGenerationTracking",
     "DRADeviceTaintRules", "DRAFractionalCapacityRange", "MaxUnavailableStatefulSet", "VolumeAttributesClass",
+    "AtomicWriteVolumeUserFields", "DRAListTypeAttributes", "DRAOptionalNodeOperations", "EmptyDirVolumeMode",
+    "GRPCContainerProbeTLS", "InPlacePodVerticalScalingSchedulerPreemption",
 ))  # fmt: skip
 """The gates that act as in kube-apiserver. Changing any other only keeps or drops fields, and causes a warning."""
 

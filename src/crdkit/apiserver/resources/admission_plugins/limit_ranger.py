@@ -8,6 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import find_kind
@@ -37,8 +38,9 @@ class LimitRanger(AdmissionPlugin):
 
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        old_spec = old["spec"] if old and ctx.info.kube.has(Feature.ADMIT_ONLY_CHANGED_AMOUNTS) else None
         async for limits in time_sliced(await self._limits(ctx, new, old)):
-            if messages := await ctx.run(_violations, ctx.info.kind, new["spec"], limits):
+            if messages := await ctx.run(_violations, ctx.info.kind, new["spec"], old_spec, limits):
                 raise rejection(ctx, new, errors.join_messages(messages))
 
     async def _limits(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[list[JsonObject]]:
@@ -73,13 +75,29 @@ def _apply_defaults(pod: JsonObject, limit: JsonObject) -> None:
         pod["metadata"]["annotations"] = (pod["metadata"].get("annotations") or {}) | annotation
 
 
-def _violations(kind: str, spec: JsonObject, limits: list[JsonObject]) -> list[str]:
-    return [
-        message
-        for limit in limits
-        for resources in _bounded_resources(kind, spec, limit["type"])
-        for message in _limit_violations(limit, resources)
-    ]
+def _violations(kind: str, spec: JsonObject, old_spec: JsonObject | None, limits: list[JsonObject]) -> list[str]:
+    """Return how a Pod or PVC violates the items of a LimitRange, apart from amounts that ``old_spec`` also has."""
+    messages: list[str] = []
+    for limit in limits:
+        stored = _bounded_resources(kind, old_spec, limit["type"]) if old_spec else []
+        for index, resources in enumerate(_bounded_resources(kind, spec, limit["type"])):
+            applicable = _for_changed_amounts(limit, resources, stored[index]) if stored else limit
+            messages += _limit_violations(applicable, resources)
+    return messages
+
+
+def _for_changed_amounts(limit: JsonObject, resources: JsonObject, old: JsonObject) -> JsonObject:
+    """Return a LimitRange item without its bounds for the resources whose request and limit are unchanged."""
+
+    def is_checked(name: str) -> bool:
+        after = {key: milli_value(value) for key, value in _amounts(resources, name).items()}
+        before = {key: milli_value(value) for key, value in _amounts(old, name).items()}
+        return after != before or (limit["type"] == _CLAIM and not after)
+
+    sections = limit.keys() & {"min", "max", "maxLimitRequestRatio"}
+    return limit | {
+        section: {name: bound for name, bound in limit[section].items() if is_checked(name)} for section in sections
+    }
 
 
 def _bounded_resources(kind: str, spec: JsonObject, limit_type: str) -> list[JsonObject]:

@@ -19,6 +19,8 @@ from crdkit.apiserver.registry.context import Cluster, WriteContext
 from crdkit.apiserver.resources.admission_plugins.common import get_object, rejection
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value, whole_value
 from crdkit.apiserver.resources.core.pod.compute import is_sidecar, pod_requests
+from crdkit.apiserver.resources.core.pod.subresources.resize import changes_size_limit
+from crdkit.apiserver.resources.core.pod.traversal import all_containers
 
 _NODE: Final = find_kind("v1", "Node")
 
@@ -52,6 +54,8 @@ class PodResizeValidator(AdmissionPlugin):
             name = fmt.quote(new["spec"]["nodeName"])
             detail = f"pod resize is only supported on linux nodes, node {name} is {fmt.quote(system)}"
             raise _with_cause(rejection(ctx, new, detail), "UnsupportedPlatform")
+        if ctx.info.kube.has(Feature.ADMIT_ONLY_CHANGED_AMOUNTS) and await ctx.run(_keeps_requests, new, old):
+            return
         requests = await ctx.run(pod_requests, new["spec"])
         if shortages := "; ".join(_shortages(requests, node["status"].get("allocatable", {}))):
             detail = f"node didn't have enough allocatable resources: {shortages}"
@@ -60,6 +64,18 @@ class PodResizeValidator(AdmissionPlugin):
 
 def _changes_bound_pod(new: JsonObject, old: JsonObject) -> bool:
     return "nodeName" in new["spec"] and new["metadata"].get("generation") != old["metadata"].get("generation")
+
+
+def _keeps_requests(new: JsonObject, old: JsonObject) -> bool:
+    return _own_requests(new["spec"]) == _own_requests(old["spec"])
+
+
+def _own_requests(spec: JsonObject) -> list[dict[str, int]]:
+    """Return the requests of a pod itself and of each container, in thousandths."""
+    return [
+        {name: milli_value(value) for name, value in holder.get("resources", {}).get("requests", {}).items()}
+        for holder in (spec, *all_containers(spec))
+    ]
 
 
 def _node_of(cluster: Cluster, ctx: WriteContext, pod: JsonObject) -> JsonObject:
@@ -81,6 +97,9 @@ def _needed_features(spec: JsonObject, old_spec: JsonObject, kube: KubeVersion) 
     init_containers = zip(spec.get("initContainers", ()), old_spec.get("initContainers", ()), strict=False)
     if any(is_resized(new, old) for new, old in init_containers if not is_sidecar(old)):
         needed.append("InPlacePodVerticalScalingInitContainers")
+    volumes = zip(spec.get("volumes", ()), old_spec.get("volumes", ()), strict=False)
+    if any(changes_size_limit(new, old) for new, old in volumes):
+        needed.append("InPlacePodVerticalScalingMemoryBackedVolumes")
     return needed
 
 

@@ -8,6 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.status import unknown
 from crdkit.apimachinery.meta.time_slice import time_sliced
@@ -47,9 +48,11 @@ class RuntimeClass(AdmissionPlugin):
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if old is not None:
             return
-        if (overhead := self._class_of(ctx, new).get("overhead")) is not None:
+        overhead = self._class_of(ctx, new).get("overhead")
+        empty_is_set = not ctx.info.kube.has(Feature.EMPTY_RUNTIME_FIELDS_ADMITTED)
+        if overhead is not None and (overhead or empty_is_set):
             _check_overhead(ctx, new, overhead.get("podFixed", {}))
-        elif "overhead" in new["spec"] or SPEC / "overhead" in (ctx.request.sent_values or ()):
+        elif "overhead" in new["spec"] or (empty_is_set and SPEC / "overhead" in (ctx.request.sent_values or ())):
             detail = "pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead"
             raise rejection(ctx, new, detail)
 
@@ -58,6 +61,8 @@ class RuntimeClass(AdmissionPlugin):
         if (name := pod["spec"].get("runtimeClassName")) is None:
             return {}
         if not name:
+            if ctx.info.kube.has(Feature.EMPTY_RUNTIME_FIELDS_ADMITTED):
+                return {}
             raise unknown("resource name may not be empty")
         if problems := names.path_segment(name):
             raise unknown(f"invalid resource name {fmt.quote(name)}: {fmt.format_value(problems)}")

@@ -25,6 +25,7 @@ from crdkit.apiserver.resources.builtin.fields import set_missing
 from crdkit.apiserver.resources.builtin.rules import Scope, all_of, struct
 from crdkit.apiserver.resources.builtin.strategy import StatusStrategy
 from crdkit.apiserver.resources.core.workloads import columns
+from crdkit.apiserver.resources.core.workloads.pod_groups import GROUP_ANNOTATIONS
 from crdkit.apiserver.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.apiserver.resources.core.workloads.validation import replica_counts
 
@@ -72,6 +73,7 @@ _STATUS: Final = all_of(
 class DeploymentStrategy(WorkloadStrategy):
     """Defaults and validates Deployments, and defines their ``kubectl get`` columns."""
 
+    group_annotations = GROUP_ANNOTATIONS
     immutable_paths = ("spec.selector",)
     spec_check = staticmethod(_SPEC)
     status_check = staticmethod(_STATUS)

@@ -11,6 +11,7 @@ from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN
 from crdkit.apiserver.resources.builtin.checks import non_negative
 from crdkit.apiserver.resources.builtin.rules import all_of
 from crdkit.apiserver.resources.core.workloads import columns
+from crdkit.apiserver.resources.core.workloads.pod_groups import GROUP_ANNOTATIONS
 from crdkit.apiserver.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.apiserver.resources.core.workloads.validation import (
     REPLICA_SET_STATUS,
@@ -29,6 +30,7 @@ _SPEC: Final = all_of(non_negative("replicas", "minReadySeconds"), SELECTOR_AND_
 class ReplicaSetStrategy(WorkloadStrategy):
     """Defaults and validates ReplicaSets, and defines their ``kubectl get`` columns."""
 
+    group_annotations = GROUP_ANNOTATIONS
     immutable_paths = ("spec.selector",)
     spec_check = staticmethod(_SPEC)
     status_check = staticmethod(REPLICA_SET_STATUS)

@@ -27,6 +27,7 @@ from crdkit.apiserver.resources.builtin.checks import (
     non_negative,
     one_of,
 )
+from crdkit.apiserver.resources.builtin.declarative import as_promoted
 from crdkit.apiserver.resources.builtin.field_types.claim_spec import (
     CLAIM_SPEC,
     claim_spec_warnings,
@@ -40,7 +41,7 @@ from crdkit.apiserver.resources.builtin.field_types.percentages import (
 )
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import round_up
 from crdkit.apiserver.resources.builtin.fields import items, set_missing
-from crdkit.apiserver.resources.builtin.rules import Check, Scope, all_of, each, since, struct, unless_empty
+from crdkit.apiserver.resources.builtin.rules import Check, all_of, each, since, struct, unless_empty
 from crdkit.apiserver.resources.core.workloads import columns
 from crdkit.apiserver.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.apiserver.resources.core.workloads.validation import (
@@ -78,12 +79,15 @@ def _validate_template(spec: JsonObject, path: FieldPath, scope: WorkloadScope) 
     yield from _TEMPLATE_METADATA(spec["template"]["metadata"], path / "template", scope)
 
 
-def _validate_strategy(strategy: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+def _validate_strategy(strategy: JsonObject, path: FieldPath, scope: WorkloadScope) -> Iterator[FieldError]:
+    recreates = scope.old_spec.get("updateStrategy", {}).get("type") == "Recreate"
+    can_recreate = recreates or scope.kube.has(Feature.STATEFUL_SET_RECREATE)
     if strategy["type"] == "RollingUpdate":
         yield from _ROLLING_UPDATE(strategy.get("rollingUpdate", {}), path / "rollingUpdate", scope)
-    elif strategy["type"] != "OnDelete":
+    elif strategy["type"] != "OnDelete" and not (strategy["type"] == "Recreate" and can_recreate):
         value = error_value("apps.v1.StatefulSetUpdateStrategy", strategy, scope.kube)
-        yield errors.invalid(path, value, "must be 'RollingUpdate' or 'OnDelete'")
+        supported = "'RollingUpdate', 'OnDelete', or 'Recreate'" if can_recreate else "'RollingUpdate' or 'OnDelete'"
+        yield errors.invalid(path, value, f"must be {supported}")
     elif "rollingUpdate" in strategy:
         value = error_value("apps.v1.RollingUpdateStatefulSetStrategy", strategy["rollingUpdate"], scope.kube)
         yield errors.invalid(path / "rollingUpdate", value, "only allowed for updateStrategy 'RollingUpdate'")
@@ -151,7 +155,7 @@ class StatefulSetStrategy(WorkloadStrategy):
         yield from self.validate_spec(new, old)
         changes = self.validate_unchanged(new, old, *_IMMUTABLE)
         if self.kube.has(Feature.STATEFUL_SET_IMMUTABLE_FIELDS):
-            yield from changes
+            yield from as_promoted(changes, self.kube)
         elif any(changes):
             yield errors.forbidden(
                 SPEC,

@@ -14,10 +14,13 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.error_values import error_value
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.user import User
+from crdkit.apiserver.resources.builtin.declarative import declared_union
 from crdkit.apiserver.resources.builtin.fields import internal_struct, items
 from crdkit.apiserver.resources.builtin.rules import Scope, all_of, struct
 from crdkit.apiserver.resources.builtin.strategy import ReviewStrategy
@@ -33,7 +36,7 @@ class SelfSubjectAccessReviewStrategy(ReviewStrategy):
 
     @override
     def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
-        return _with_decision(obj, user, access)
+        return _with_decision(obj, user, access, self.kube)
 
 
 class SubjectAccessReviewStrategy(ReviewStrategy):
@@ -51,7 +54,7 @@ class SubjectAccessReviewStrategy(ReviewStrategy):
         spec = obj["spec"]
         extra = {name: tuple(values or ()) for name, values in spec.get("extra", {}).items()}
         subject = User(spec.get("user", ""), tuple(spec.get("groups", ())), spec.get("uid", ""), extra)
-        return _with_decision(obj, subject, access)
+        return _with_decision(obj, subject, access, self.kube)
 
 
 class LocalSubjectAccessReviewStrategy(SubjectAccessReviewStrategy):
@@ -68,8 +71,10 @@ class LocalSubjectAccessReviewStrategy(SubjectAccessReviewStrategy):
             yield _invalid_non_resource_attributes(spec, "disallowed on this kind of request")
 
 
-def _with_decision(review: JsonObject, user: User, access: AccessControl) -> JsonObject:
+def _with_decision(review: JsonObject, user: User, access: AccessControl, kube: KubeVersion) -> JsonObject:
     decision = access.authorizer.authorize(user, _request_attributes(review["spec"]))
+    if not is_enabled("ConditionalAuthorization", kube):
+        review["spec"].pop("authorizationOptions", None)
     review["status"] = {"allowed": decision.allowed}
     if decision.reason:
         review["status"]["reason"] = decision.reason
@@ -87,7 +92,9 @@ def _validate_one_request(spec: JsonObject, path: FieldPath, scope: Scope) -> It
     if ("resourceAttributes" in spec) != ("nonResourceAttributes" in spec):
         return
     message = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
-    if scope.kube.has(Feature.ACCESS_REVIEW_UNION_ERRORS):
+    if scope.kube.has(Feature.MORE_DECLARATIVE_ERRORS):
+        yield from declared_union("resourceAttributes", "nonResourceAttributes")(spec, path, scope)
+    elif scope.kube.has(Feature.ACCESS_REVIEW_UNION_ERRORS):
         value = error_value("*authorization.v1.NonResourceAttributes", spec.get("nonResourceAttributes"), scope.kube)
         yield errors.invalid(path, value, message)
     elif "resourceAttributes" not in spec:

@@ -20,6 +20,7 @@ from crdkit.apiserver.resources.builtin.checks import NON_NEGATIVE, one_of
 from crdkit.apiserver.resources.builtin.declarative import declared_required
 from crdkit.apiserver.resources.builtin.fields import set_missing, string_field
 from crdkit.apiserver.resources.builtin.rules import struct
+from crdkit.apiserver.resources.core.workloads.pod_groups import validate_group_annotations
 from crdkit.apiserver.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.apiserver.resources.core.workloads.validation import WorkloadScope, invalid_selector
 
@@ -76,6 +77,8 @@ class CronJobStrategy(WorkloadStrategy):
     @override
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
         yield from _SPEC(obj["spec"], SPEC, self.spec_scope(old))
+        stored = old and old["spec"]["jobTemplate"]
+        yield from validate_group_annotations(obj["spec"]["jobTemplate"], stored, _JOB_PATH.parent, self.kube)
         if old is None and len(name := obj["metadata"].get("name", "")) > _MAX_NAME_LENGTH:
             yield errors.invalid(METADATA / "name", name, f"must be no more than {_MAX_NAME_LENGTH} characters")
 

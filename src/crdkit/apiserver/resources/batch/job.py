@@ -28,6 +28,7 @@ from crdkit.apiserver.resources.builtin.checks import MAX_INT32
 from crdkit.apiserver.resources.builtin.fields import set_missing
 from crdkit.apiserver.resources.builtin.rules import Scope, all_of, must_set
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES
+from crdkit.apiserver.resources.core.workloads.pod_groups import GROUP_ANNOTATIONS, PARENT_ANNOTATION
 from crdkit.apiserver.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
 from crdkit.apiserver.resources.core.workloads.validation import (
     MATCHING_SELECTOR,
@@ -70,6 +71,7 @@ class JobStrategy(WorkloadStrategy):
     """
 
     metadata_rules = CORE_METADATA_RULES
+    group_annotations = (*GROUP_ANNOTATIONS, PARENT_ANNOTATION)
     default_propagation = ORPHAN
     table_columns = (
         NAME_COLUMN,

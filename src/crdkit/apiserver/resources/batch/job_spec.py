@@ -7,11 +7,13 @@ from typing import Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError, field_warning
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.batch.job_policies import validate_policies
 from crdkit.apiserver.resources.builtin.checks import DOMAIN_PREFIXED_PATH, max_characters, non_negative, one_of
+from crdkit.apiserver.resources.builtin.declarative import as_declared
 from crdkit.apiserver.resources.builtin.rules import Scope, all_of, struct
 from crdkit.apiserver.resources.core.pod.warnings import pod_warnings
 from crdkit.apiserver.resources.core.workloads.validation import validate_pod_template
@@ -85,9 +87,14 @@ def _validate_restart_policy(spec: JsonObject, path: FieldPath, _scope: Scope) -
         yield errors.invalid(path, policy, 'only "Never" is supported when podFailurePolicy is specified')
 
 
-def _validate_max_failed_indexes(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    if "maxFailedIndexes" in spec and "backoffLimitPerIndex" not in spec:
-        yield errors.required(path / "backoffLimitPerIndex", "when maxFailedIndexes is specified")
+def _validate_max_failed_indexes(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if "maxFailedIndexes" not in spec or "backoffLimitPerIndex" in spec:
+        return
+    path /= "backoffLimitPerIndex"
+    if scope.kube.has(Feature.MORE_DECLARATIVE_ERRORS):
+        yield from as_declared([errors.required(path, "must be set when maxFailedIndexes is set")], scope.kube)
+    else:
+        yield errors.required(path, "when maxFailedIndexes is specified")
 
 
 def _validate_replacement_policy(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:

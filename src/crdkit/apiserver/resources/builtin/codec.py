@@ -49,11 +49,13 @@ def _with_atomic_lists(type_: Type | None, value: Json, sent: Json) -> Json:
 
 
 def _is_forbidden_even_if_empty(path: FieldPath) -> bool:
-    """Return whether validation rejects a pod's field even as ``[]`` or ``{}``, so that decoding must keep it."""
+    """Return whether validation rejects a field even as ``[]`` or ``{}``, so that decoding must keep it."""
     match tuple(path):
         case (*_, "ephemeralContainers", _, "ports" | "resizePolicy" | "restartPolicyRules"):
             return True
         case (*_, "ephemeralContainers", _, "resources", _) | (*_, "spec", "resources", "claims"):
+            return True
+        case ("spec", "devices", _, "attributes", _, "ints" | "bools" | "strings" | "versions"):
             return True
     return False
 

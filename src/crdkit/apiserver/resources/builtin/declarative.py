@@ -6,13 +6,26 @@ two lists removes repeated errors. Only markers that are beta or stable have thi
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import ErrorKind, FieldError
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apiserver.resources.builtin.rules import Always, Check, all_of, first_failure, not_empty, since
+from crdkit.apiserver.resources.builtin.rules import (
+    Always,
+    Check,
+    Scope,
+    all_of,
+    first_failure,
+    not_empty,
+    repeated,
+    since,
+)
 
 
 class _DeclaredError(FieldError):
@@ -46,6 +59,49 @@ def declared_immutable(
     if not kube.has(Feature.DECLARATIVE_ERRORS):
         return found
     return as_declared((replace(error, value=None, detail=detail) for error in found), kube)
+
+
+def as_promoted(found: Iterable[FieldError], kube: KubeVersion) -> Iterable[FieldError]:
+    """Return the errors of a field whose markers are enforced from 1.38, in the wording of the release."""
+    if not kube.has(Feature.MORE_DECLARATIVE_ERRORS):
+        return found
+    return as_declared(map(_in_standard_wording, found), kube)
+
+
+def _in_standard_wording(error: FieldError) -> FieldError:
+    if error.kind is ErrorKind.REQUIRED:
+        return replace(error, detail="")
+    return replace(error, value=None) if error.detail == "field is immutable" else error
+
+
+def promoted(check: Check) -> Check:
+    """Return a check whose errors `as_promoted` rewords."""
+    return lambda value, path, scope: as_promoted(check(value, path, scope), scope.kube)
+
+
+def declared_union(*members: str) -> Check:
+    """Return a check that an object sets exactly one of the fields ``members``."""
+    listed = ", ".join(f"`{name}`" for name in members)
+
+    def validate(obj: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+        present = [name for name in members if obj.get(name) not in (None, [])]
+        if not present:
+            yield errors.invalid(path, "", f"must specify one of: {listed}")
+        elif len(present) > 1:
+            yield errors.invalid(path, f"{{{', '.join(present)}}}", f"must specify exactly one of: {listed}")
+
+    return declared(validate)
+
+
+def declared_unique(key: str) -> Check:
+    """Return a check that no two objects in a list have the same ``key``. The error shows the whole object."""
+
+    def validate(values: list[JsonObject], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+        for index, _ in repeated(value[key] for value in values):
+            text = json.encode(values[index]).decode()
+            yield errors.duplicate(path.index(index), fmt.Rendered(text, text))
+
+    return declared(validate)
 
 
 def in_reported_order(found: list[FieldError], kube: KubeVersion) -> list[FieldError]:

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import cache
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.types import json_fields, split_container
+
+_RECURSIVE_TYPES: Final = ("apiextensions.v1.JSONSchemaProps", "authorization.v1.ConditionsAwareDecision")
 
 
 class _Branch(NamedTuple):
@@ -48,7 +50,7 @@ def _disabled(obj: JsonObject, branches: tuple[_Branch, ...]) -> Iterator[tuple[
 
 @cache
 def _branches(type_name: str, kube: KubeVersion) -> tuple[_Branch, ...]:
-    if type_name.startswith(("meta.", "apiextensions.v1.JSONSchemaProps")):  # No gates; the latter is recursive.
+    if type_name.startswith(("meta.", *_RECURSIVE_TYPES)):  # These have no gates.
         return ()
     branches = []
     for name, field in json_fields(type_name, kube).items():

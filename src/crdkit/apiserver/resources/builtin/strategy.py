@@ -204,7 +204,8 @@ class BuiltinStrategy(Strategy):
         if "deprecated" not in lifecycle or not has_reached(self.kube, lifecycle["deprecated"]):
             return None
         warning = f"{self.kind.api_version} {self.kind.kind} is deprecated in v{lifecycle['deprecated']}+"
-        warning += f", unavailable in v{lifecycle['removed']}+"
+        if "removed" in lifecycle:
+            warning += f", unavailable in v{lifecycle['removed']}+"
         if "replacement" in lifecycle:
             warning += "; use {}/{} {}".format(*lifecycle["replacement"].split(","))
         return warning

@@ -14,11 +14,15 @@ from crdkit.apimachinery.gocompat import fmt, pem
 from crdkit.apimachinery.gocompat.certificate import parse_certificate
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names, objectmeta
+from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.tables.builder import NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import max_bytes
+from crdkit.apiserver.resources.builtin.declarative import as_promoted
 from crdkit.apiserver.resources.builtin.field_types.signer_names import validate_signer_name
 from crdkit.apiserver.resources.builtin.rules import Scope, first_failure, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
@@ -75,12 +79,20 @@ class ClusterTrustBundleStrategy(BuiltinStrategy):
     allow_unconditional_update = False
     metadata_rules = CORE_METADATA_RULES
     spec_check = staticmethod(_SPEC)
-    immutable_paths = ("spec.signerName",)
     selectable_paths = ("spec.signerName",)
     table_columns = (
         NAME_COLUMN,
         column("SignerName", "The signer that the bundle is for.", lambda obj: obj["spec"].get("signerName", "<none>")),
     )
+
+    def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
+        super().__init__(info, kind)
+        self.tracks_generation = self.kube.has(Feature.CERTIFICATE_GENERATIONS)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_object(new)
+        yield from as_promoted(self.validate_unchanged(new, old, "spec.signerName"), self.kube)
 
     @override
     def validate_metadata(self, obj: JsonObject) -> Iterator[FieldError]:

@@ -13,8 +13,11 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import OMITTED, FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.tables.builder import NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.cells import labels_cell
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, invalid_if, max_bytes
@@ -110,6 +113,10 @@ class PodCertificateRequestStrategy(BuiltinStrategy):
         column("State", "The progress of the request.", state_of),
         column("UnverifiedUserAnnotations", "What the pod's author passes to the signer.", _annotations_cell),
     )
+
+    def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
+        super().__init__(info, kind)
+        self.tracks_generation = self.kube.has(Feature.CERTIFICATE_GENERATIONS)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

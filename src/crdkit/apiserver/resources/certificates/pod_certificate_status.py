@@ -15,6 +15,7 @@ from crdkit.apimachinery.gocompat import fmt, pem
 from crdkit.apimachinery.gocompat.certificate import parse_certificate
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import OMITTED, FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC, STATUS
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.context import WriteContext
@@ -78,7 +79,9 @@ class SigningStrategy(StatusStrategy):
 def _validate_outcome(conditions: list[JsonObject], scope: Scope) -> Iterator[FieldError]:
     has_outcome = False
     for index, condition in enumerate(conditions):
-        path = STATUS / "conditions" / f"[{index}]"  # kube-apiserver writes a dot before this index.
+        path = (STATUS / "conditions").index(index)
+        if not scope.kube.has(Feature.CERTIFICATE_CONDITION_PATHS):
+            path = STATUS / "conditions" / f"[{index}]"  # These releases write a dot before the index.
         if condition["type"] not in _OUTCOMES:
             yield errors.not_supported(path / "type", condition["type"], _OUTCOMES)
             continue

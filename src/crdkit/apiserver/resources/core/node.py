@@ -21,11 +21,21 @@ from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.metadata import METADATA_PATH
 from crdkit.apiserver.registry.strategy import FieldGetter
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
-from crdkit.apiserver.resources.builtin.checks import POSITIVE, QUALIFIED_NAME
+from crdkit.apiserver.resources.builtin.checks import POSITIVE, QUALIFIED_NAME, max_items
+from crdkit.apiserver.resources.builtin.declarative import as_promoted, declared
 from crdkit.apiserver.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import round_up, validate_resource_quantity
 from crdkit.apiserver.resources.builtin.fields import items, string_field
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, repeated, struct
+from crdkit.apiserver.resources.builtin.rules import (
+    Required,
+    Scope,
+    all_of,
+    distinct,
+    each,
+    first_failure,
+    repeated,
+    struct,
+)
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.apiserver.resources.builtin.updates import drop_unless_stored
 from crdkit.apiserver.resources.core.pod.validation.scheduling import TAINT_EFFECT, validate_taint_value
@@ -106,6 +116,7 @@ class NodeStrategy(BuiltinStrategy):
         yield from _SWAP(obj["status"]["nodeInfo"].get("swap", {}), METADATA_PATH / "nodeSwapStatus", self.scope)
         yield from _validate_declared_features(obj["status"])
         yield from _validate_pod_cidrs(obj["spec"].get("podCIDRs", []), self.scope)
+        yield from _PREEMPTION(obj["spec"].get("podPreemptionPolicy", {}), SPEC / "podPreemptionPolicy", self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -113,9 +124,9 @@ class NodeStrategy(BuiltinStrategy):
         yield from self.validate_status_update(new, old)
         spec, old_spec = new["spec"], old["spec"]
         if "podCIDRs" in old_spec and spec.get("podCIDRs") != old_spec["podCIDRs"]:
-            yield errors.forbidden(SPEC / "podCIDRs", 'node updates may not change podCIDR except from "" to valid')
+            yield _changed_pod_cidrs(spec, self.kube)
         if "providerID" in old_spec and spec.get("providerID") != old_spec["providerID"]:
-            yield _changed_provider_id(spec, self.kube)
+            yield from as_promoted([_changed_provider_id(spec, self.kube)], self.kube)
         yield from _validate_taints(spec.get("taints", []), self.scope)  # kube-apiserver reports these twice.
         if spec.get("externalID") != old_spec.get("externalID"):
             yield errors.forbidden(SPEC / "externalID", "may not be updated")
@@ -141,6 +152,9 @@ class NodeStrategy(BuiltinStrategy):
         return {"spec.unschedulable": lambda obj: "true" if obj["spec"].get("unschedulable") else "false"}
 
 
+_PREEMPTION: Final = struct(
+    disableResizePreemption=declared(first_failure(max_items(20), all_of(each(QUALIFIED_NAME), distinct)))
+)
 _SWAP: Final = struct(capacity=POSITIVE)
 _TAINT: Final = struct(key=QUALIFIED_NAME, value=validate_taint_value, effect=Required(TAINT_EFFECT))
 
@@ -159,6 +173,12 @@ def _validate_resources(status: JsonObject) -> Iterator[FieldError]:
     for section in _RESOURCE_LISTS:
         for name, value in status.get(section, {}).items():
             yield from validate_resource_quantity(name, value, STATUS / section / name)
+
+
+def _changed_pod_cidrs(spec: JsonObject, kube: KubeVersion) -> FieldError:
+    if "podCIDRs" not in spec and kube.has(Feature.MORE_DECLARATIVE_ERRORS):
+        return errors.invalid(SPEC / "podCIDRs", None, "field cannot be cleared once set")
+    return errors.forbidden(SPEC / "podCIDRs", 'node updates may not change podCIDR except from "" to valid')
 
 
 def _changed_provider_id(spec: JsonObject, kube: KubeVersion) -> FieldError:

@@ -17,6 +17,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.encoding import bodies
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import CONFIG_KEY
+from crdkit.apiserver.resources.builtin.declarative import as_promoted
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.apiserver.resources.core import key_pairs
@@ -66,7 +67,7 @@ class SecretStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_unchanged(new, old, "type")
+        yield from as_promoted(self.validate_unchanged(new, old, "type"), self.kube)
         yield from validate_immutable_data(new, old, "data")
         yield from self.validate_object(new)
 

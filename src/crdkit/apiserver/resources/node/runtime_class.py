@@ -16,7 +16,7 @@ from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, LABELS
 from crdkit.apiserver.resources.builtin.declarative import declared_immutable
-from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
+from crdkit.apiserver.resources.builtin.field_types.node_selectors import deprecated_labels
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import Scope, not_empty, repeated, reported_as, since, struct
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, MetadataRules
@@ -60,5 +60,5 @@ class RuntimeClassStrategy(BuiltinStrategy):
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         for key in new.get("scheduling", {}).get("nodeSelector", ()):
-            if key in DEPRECATED_LABELS:
-                yield field_warning(ROOT / "scheduling" / "nodeSelector", DEPRECATED_LABELS[key])
+            if advice := deprecated_labels(self.kube).get(key):
+                yield field_warning(ROOT / "scheduling" / "nodeSelector", advice)

@@ -17,7 +17,7 @@ from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, PATH_SEGMENT, one_of
-from crdkit.apiserver.resources.builtin.declarative import declared_required
+from crdkit.apiserver.resources.builtin.declarative import as_promoted, declared_required
 from crdkit.apiserver.resources.builtin.rules import Scope, each, struct
 from crdkit.apiserver.resources.rbac.strategy import RbacStrategy
 
@@ -87,7 +87,7 @@ class RoleBindingStrategy(RbacStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
-        for error in self.validate_unchanged(new, old, "roleRef"):
+        for error in as_promoted(self.validate_unchanged(new, old, "roleRef"), self.kube):
             if self.kube.has(Feature.IMMUTABLE_REFERENCE_WORDING):
                 yield error
             else:

@@ -26,10 +26,11 @@ from crdkit.apiserver.resources.builtin.checks import (
     max_items,
     one_of,
 )
-from crdkit.apiserver.resources.builtin.declarative import declared_immutable
+from crdkit.apiserver.resources.builtin.declarative import declared, declared_immutable
 from crdkit.apiserver.resources.builtin.field_types.cidrs import parse_cidr
 from crdkit.apiserver.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_SELECTOR
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import NON_NEGATIVE_QUANTITY
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.rules import (
     Required,
@@ -48,9 +49,11 @@ from crdkit.apiserver.resources.resource.common import (
     DRIVER,
     POOL,
     SELECTORS,
+    SKIPPED_OPERATIONS,
     TAINT_EFFECT,
     declared_set_of,
     list_of,
+    map_of,
     set_of,
     validate_attribute_name,
     validate_json_object,
@@ -165,8 +168,18 @@ def _validate_constrained_attribute(constraint: JsonObject, path: FieldPath, sco
 _TOLERATION: Final = struct(
     _validate_toleration_value, key=QUALIFIED_NAME, operator=Required(one_of("Equal", "Exists")), effect=TAINT_EFFECT
 )
+_CAPACITIES: Final = since(
+    Feature.STRICT_DEVICE_VALUES,
+    all_of(
+        map_of(validate_attribute_name), declared(first_failure(max_items(32), map_of(all_of(), NON_NEGATIVE_QUANTITY)))
+    ),
+)
 _SELECTION: Final = struct(
-    _validate_count, deviceClassName=Required(DNS_SUBDOMAIN), selectors=SELECTORS, tolerations=each(_TOLERATION)
+    _validate_count,
+    deviceClassName=Required(DNS_SUBDOMAIN),
+    selectors=SELECTORS,
+    tolerations=each(_TOLERATION),
+    capacity=struct(requests=_CAPACITIES),
 )
 _ALTERNATIVES: Final = struct(
     exactly=_SELECTION, firstAvailable=declared_set_of(8, struct(_SELECTION, name=DNS_LABEL), "name")
@@ -190,7 +203,12 @@ _ALLOCATION: Final = struct(
         results=list_of(
             32,
             struct(
-                _DEVICE, BINDING_CONDITIONS, request=_validate_request_reference, tolerations=_ALLOCATED_TOLERATIONS
+                _DEVICE,
+                BINDING_CONDITIONS,
+                request=_validate_request_reference,
+                tolerations=_ALLOCATED_TOLERATIONS,
+                skipNodeOperations=SKIPPED_OPERATIONS,
+                consumedCapacity=_CAPACITIES,
             ),
         ),
         config=list_of(

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
@@ -20,7 +20,7 @@ from crdkit.apiserver.resources.builtin.checks import (
     max_items,
     one_of,
 )
-from crdkit.apiserver.resources.builtin.declarative import declared
+from crdkit.apiserver.resources.builtin.declarative import declared, declared_unique
 from crdkit.apiserver.resources.builtin.field_types.driver_names import DECLARED_DRIVER_NAME
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.rules import (
@@ -32,7 +32,6 @@ from crdkit.apiserver.resources.builtin.rules import (
     first_failure,
     must_set,
     not_empty,
-    repeated,
     since,
     struct,
     unique,
@@ -72,13 +71,7 @@ def set_of(limit: int, check: Check, key: str = "") -> Check:
 
 def declared_set_of(limit: int, check: Check, key: str) -> Check:
     """Return a check like `set_of` for a list whose duplicates declarative validation reports with the whole item."""
-
-    def validate_unique(values: list[JsonObject], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-        for index, _ in repeated(value[key] for value in values):
-            text = json.encode(values[index]).decode()
-            yield errors.duplicate(path.index(index), fmt.Rendered(text, text))
-
-    current = first_failure(declared(max_items(limit)), all_of(each(check), declared(validate_unique)))
+    current = first_failure(declared(max_items(limit)), all_of(each(check), declared_unique(key)))
     return since(Feature.DECLARATIVE_ERRORS, current, before=set_of(limit, check, key))
 
 
@@ -103,6 +96,8 @@ def validate_attribute_name(name: str, path: FieldPath, scope: Scope) -> Iterato
         case [domain, identifier]:
             yield from not_empty(DRIVER, detail="the domain must not be empty")(domain, path, scope)
             yield from not_empty(_IDENTIFIER, detail="the name must not be empty")(identifier, path, scope)
+        case _ if scope.kube.has(Feature.STRICT_DEVICE_VALUES):
+            yield errors.invalid(path, name, "must not contain more than one slash")
 
 
 def validate_json_object(value: Json, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -124,6 +119,16 @@ def _pair_binding_conditions(obj: JsonObject, path: FieldPath, _scope: Scope) ->
             yield errors.invalid(path / missing, None, f"{missing} are required to use {present}")
 
 
+def _skips_only_preparation(operations: list[str]) -> bool:
+    return "NodePrepareResources" in operations and {"NodeUnprepareResources", "*"}.isdisjoint(operations)
+
+
+SKIPPED_OPERATIONS: Final = all_of(
+    invalid_if(
+        _skips_only_preparation, "NodePrepareResources cannot be skipped unless NodeUnprepareResources is also skipped"
+    ),
+    declared(all_of(distinct, each(one_of("*", "NodePrepareResources", "NodeUnprepareResources")))),
+)
 BINDING_CONDITIONS: Final = struct(
     _pair_binding_conditions,
     bindingConditions=set_of(4, QUALIFIED_NAME),

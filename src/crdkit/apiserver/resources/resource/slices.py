@@ -12,8 +12,9 @@ from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
-from crdkit.apimachinery.meta.quantity import parse_quantity
+from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.resources.builtin.checks import (
     DNS_LABEL,
@@ -25,20 +26,32 @@ from crdkit.apiserver.resources.builtin.checks import (
     max_bytes,
     max_items,
 )
-from crdkit.apiserver.resources.builtin.declarative import declared
+from crdkit.apiserver.resources.builtin.declarative import declared, declared_union
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_SELECTOR
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
+    NON_NEGATIVE_QUANTITY,
     add_quantities,
     exact_value,
     milli_value,
     whole_value,
 )
 from crdkit.apiserver.resources.builtin.fields import items
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, first_failure, repeated, since, struct
+from crdkit.apiserver.resources.builtin.rules import (
+    Check,
+    Required,
+    Scope,
+    all_of,
+    each,
+    first_failure,
+    repeated,
+    since,
+    struct,
+)
 from crdkit.apiserver.resources.resource.common import (
     BINDING_CONDITIONS,
     DRIVER,
     POOL,
+    SKIPPED_OPERATIONS,
     TAINT_EFFECT,
     declared_set_of,
     list_of,
@@ -55,6 +68,9 @@ _SEMVER: Final = re.compile(
 _NODE_FIELDS: Final = ("nodeName", "nodeSelector", "allNodes")
 _FRACTIONS_GATE: Final = "DRAFractionalCapacityRange"
 _RANGE_FIELDS: Final = ("default", "min", "max", "step")
+_LIST_VALUES: Final = ("ints", "bools", "strings", "versions")
+_MAX_ATTRIBUTE_VALUES: Final = 48
+_MAX_DIGITS: Final = 18
 _MAX_INT64: Final = 2**63 - 1
 _PER_DEVICE: Final = "`perDeviceNodeSelection` is set to true in the ResourceSlice spec"
 
@@ -110,7 +126,7 @@ def _validate_separate_counters(spec: JsonObject, path: FieldPath, scope: Scope)
     devices = spec.get("devices") or ()
     if devices and "sharedCounters" in spec:
         yield errors.invalid(path, "", "only one of `sharedCounters` or `devices` is allowed")
-    if any("taints" in device or "consumesCounters" in device for device in devices):
+    if any(map(_uses_advanced_features, devices)):
         yield from max_items(64)(devices, path / "devices", scope)
 
 
@@ -149,8 +165,7 @@ def _validate_values(policy: JsonObject, capacity: str, path: FieldPath, scope: 
     for index, amount in enumerate(amounts):
         if amount > exact_value(capacity):
             yield errors.invalid(path.index(index), values[index], f"option is larger than capacity value: {capacity}")
-    is_exact = is_enabled(_FRACTIONS_GATE, scope.kube)
-    for index, text in repeated(_decimal_text(value) if is_exact else str(whole_value(value)) for value in values):
+    for index, text in repeated(_comparable_text(value, scope.kube) for value in values):
         yield errors.duplicate(path.index(index), text)
     if exact_value(policy["default"]) not in amounts:
         yield errors.invalid(path, policy["default"], "default value is not valid according to the requestPolicy")
@@ -206,9 +221,13 @@ def _fits_thousandths(value: str) -> bool:
     return thousandths.denominator == 1 and abs(thousandths) <= _MAX_INT64
 
 
-def _decimal_text(value: str) -> str:
-    """Format a quantity without a suffix, such as ``0.100`` for ``100m``."""
+def _comparable_text(value: str, kube: KubeVersion) -> str:
+    """Return the text by which a release finds a repeated quantity, such as ``1``, ``0.100`` or ``100m``."""
+    if not is_enabled(_FRACTIONS_GATE, kube):
+        return str(whole_value(value))
     parsed = parse_quantity(value)
+    if kube.has(Feature.STRICT_DEVICE_VALUES):
+        return str(Quantity(parsed.number, parsed.exponent))
     if parsed.exponent >= 0:
         return str(whole_value(value))
     return f"{Decimal(parsed.number).scaleb(parsed.exponent):f}"
@@ -221,12 +240,38 @@ def _validate_single_value(attribute: JsonObject, path: FieldPath, scope: Scope)
         yield errors.invalid(path, attribute or "", "exactly one value must be specified")
 
 
-def _validate_value_union(attribute: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    members = "`int`, `bool`, `string`, `version`, `ints`, `bools`, `strings`, `versions`"
-    if not attribute:
-        yield errors.invalid(path, "", f"must specify one of: {members}")
-    elif len(attribute) > 1:
-        yield errors.invalid(path, f"{{{', '.join(attribute)}}}", f"must specify exactly one of: {members}")
+def _validate_version(version: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    detail = "must be a string compatible with semver.org spec 2.0.0"
+    is_valid = bool(_SEMVER.fullmatch(version))
+    if scope.kube.has(Feature.STRICT_DEVICE_VALUES):
+        detail += f", with at most {_MAX_DIGITS} digits in numbers"
+        parts = version.partition("+")[0].replace("-", ".", 1).split(".")
+        is_valid = is_valid and not any(part.isdigit() and len(part) > _MAX_DIGITS for part in parts)
+    if not is_valid:
+        yield errors.invalid(path, version, detail)
+
+
+def _validate_single_term(selector: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    check = invalid_if(
+        lambda terms: len(terms or ()) != 1, "must have exactly one node selector term", "[]core.v1.NodeSelectorTerm"
+    )
+    yield from check(selector.get("nodeSelectorTerms"), path / "nodeSelectorTerms", scope)
+
+
+def _validate_value_count(device: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    total = sum(max(_list_length(attribute), 1) for attribute in device.get("attributes", {}).values())
+    if total > _MAX_ATTRIBUTE_VALUES:
+        detail = f"the total number of attribute values must not exceed {_MAX_ATTRIBUTE_VALUES}"
+        yield errors.invalid(path, total, detail)
+
+
+def _list_length(attribute: JsonObject) -> int:
+    return sum(len(attribute.get(name, ())) for name in _LIST_VALUES)
+
+
+def _uses_advanced_features(device: JsonObject) -> bool:
+    has_lists = any(map(_list_length, device.get("attributes", {}).values()))
+    return has_lists or "taints" in device or "consumesCounters" in device
 
 
 _THOUSANDTHS: Final = invalid_if(
@@ -238,28 +283,47 @@ _INT64: Final = all_of(
 )
 _IN_THOUSANDTHS: Final = struct(**dict.fromkeys(_RANGE_FIELDS, _THOUSANDTHS))
 _IN_INT64: Final = since(Feature.CAPACITY_RANGE_FITS_INT64, struct(**dict.fromkeys(_RANGE_FIELDS, _INT64)))
-_ONE_VALUE: Final = declared(_validate_value_union, before=_validate_single_value)
-_TRUE: Final = invalid_if(lambda value: not value, "must be either unset or set to true")
-_VERSION: Final = all_of(
-    invalid_if(
-        lambda version: not _SEMVER.fullmatch(version), "must be a string compatible with semver.org spec 2.0.0"
-    ),
-    max_bytes(64),
+_ONE_VALUE: Final = since(
+    Feature.DECLARATIVE_ERRORS,
+    declared_union("int", "bool", "string", "version", *_LIST_VALUES),
+    before=_validate_single_value,
 )
-_COUNTERS: Final = Required(since(Feature.SEPARATE_COUNTER_SLICES, max_items(32)), map_of(DNS_LABEL))
-_COUNTER_SET: Final = struct(name=Required(DNS_LABEL), counters=_COUNTERS)
-_CONSUMPTION: Final = struct(counterSet=Required(DNS_LABEL), counters=_COUNTERS)
+_TRUE: Final = invalid_if(lambda value: not value, "must be either unset or set to true")
+_VERSION: Final = all_of(_validate_version, max_bytes(64))
+_NOT_EMPTY: Final = invalid_if(lambda values: not values, "must not be empty if specified")
+_ATTRIBUTE: Final = struct(
+    _ONE_VALUE,
+    string=max_bytes(64),
+    version=_VERSION,
+    bools=_NOT_EMPTY,
+    ints=_NOT_EMPTY,
+    strings=all_of(_NOT_EMPTY, each(declared(max_bytes(64)))),
+    versions=all_of(_NOT_EMPTY, each(_VERSION)),
+)
+_AMOUNT: Final = struct(value=declared(NON_NEGATIVE_QUANTITY))
+
+
+def _counters(check: Check) -> Required:
+    counter = since(Feature.STRICT_DEVICE_VALUES, check)
+    return Required(since(Feature.SEPARATE_COUNTER_SLICES, max_items(32)), map_of(DNS_LABEL, counter))
+
+
+_COUNTER_SET: Final = struct(name=Required(DNS_LABEL), counters=_counters(_AMOUNT))
+_CONSUMPTION: Final = struct(
+    counterSet=Required(DNS_LABEL), counters=_counters(all_of(declared_union("value", "valueFrom"), _AMOUNT))
+)
 TAINT: Final = struct(key=QUALIFIED_NAME, value=LABEL_VALUE, effect=Required(TAINT_EFFECT))
 _DEVICE_NODES: Final = struct(
     nodeName=first_failure(invalid_if(lambda name: not name, "must not be empty"), DNS_SUBDOMAIN),
-    nodeSelector=NODE_SELECTOR,
+    nodeSelector=all_of(NODE_SELECTOR, since(Feature.STRICT_DEVICE_VALUES, _validate_single_term)),
     allNodes=_TRUE,
 )
 _DEVICE: Final = struct(
     _validate_capacities,
+    since(Feature.STRICT_DEVICE_VALUES, _validate_value_count),
     BINDING_CONDITIONS,
     name=DNS_LABEL,
-    attributes=map_of(validate_attribute_name, struct(_ONE_VALUE, string=max_bytes(64), version=_VERSION)),
+    attributes=map_of(validate_attribute_name, _ATTRIBUTE),
     capacity=map_of(validate_attribute_name),
     taints=since(Feature.DEVICE_TAINT_EFFECT_NONE, list_of(16, TAINT), list_of(4, TAINT)),
     consumesCounters=since(
@@ -268,15 +332,6 @@ _DEVICE: Final = struct(
         set_of(32, _CONSUMPTION, "counterSet"),
     ),
 )
-
-
-def _validate_single_term(selector: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-    check = invalid_if(
-        lambda terms: len(terms or ()) != 1, "must have exactly one node selector term", "[]core.v1.NodeSelectorTerm"
-    )
-    yield from check(selector.get("nodeSelectorTerms"), path / "nodeSelectorTerms", scope)
-
-
 SLICE_SPEC: Final = struct(
     _validate_node_selection,
     since(Feature.SEPARATE_COUNTER_SLICES, _validate_separate_counters, _validate_counters_in_one_slice),
@@ -292,6 +347,7 @@ SLICE_SPEC: Final = struct(
     nodeSelector=all_of(NODE_SELECTOR, _validate_single_term),
     allNodes=_TRUE,
     perDeviceNodeSelection=_TRUE,
+    skipNodeOperations=SKIPPED_OPERATIONS,
     devices=set_of(128, _DEVICE, "name"),
     sharedCounters=since(
         Feature.SEPARATE_COUNTER_SLICES, declared_set_of(8, _COUNTER_SET, "name"), set_of(32, _COUNTER_SET, "name")

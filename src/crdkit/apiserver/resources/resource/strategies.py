@@ -28,7 +28,7 @@ from crdkit.apiserver.resources.builtin.declarative import declared, declared_im
 from crdkit.apiserver.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import is_extended
 from crdkit.apiserver.resources.builtin.fields import items, string_field
-from crdkit.apiserver.resources.builtin.rules import all_of, struct
+from crdkit.apiserver.resources.builtin.rules import Scope, all_of, struct
 from crdkit.apiserver.resources.builtin.strategy import (
     BuiltinStrategy,
     MetadataRules,
@@ -60,7 +60,20 @@ _CLASS_SPEC: Final = struct(
     extendedResourceName=_EXTENDED_NAME,
 )
 _TEMPLATE_SPEC: Final = struct(metadata=TEMPLATE_METADATA, spec=claims.validate_spec)
-_TAINT_RULE_SPEC: Final = struct(deviceSelector=struct(driver=DRIVER, pool=POOL, device=DNS_LABEL), taint=TAINT)
+
+
+def _validate_all_devices(selector: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if "all" not in selector:
+        return
+    for name in ("driver", "pool", "device"):
+        if name in selector:
+            yield errors.forbidden(path / name, "may not be set when all is set")
+    if not selector["all"]:
+        yield errors.invalid(path / "all", selector["all"], "must not be equal to false")
+
+
+_TAINT_SELECTOR: Final = struct(declared(_validate_all_devices), driver=DRIVER, pool=POOL, device=DNS_LABEL)
+_TAINT_RULE_SPEC: Final = struct(deviceSelector=_TAINT_SELECTOR, taint=TAINT)
 
 
 class _ResourceStrategy(BuiltinStrategy):
@@ -125,6 +138,15 @@ class DeviceTaintRuleStrategy(_ResourceStrategy):
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return validate_conditions(new["status"].get("conditions", []), STATUS / "conditions", self.scope)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        if new["spec"].get("deviceSelector") == {} and self.kube.has(Feature.TAINT_SELECTOR_ALL):
+            detail = (
+                "an empty selector matches every device from every driver in the cluster; "
+                "set `all: true` to make this explicit and silence this warning"
+            )
+            yield errors.field_warning(SPEC / "deviceSelector", detail)
 
 
 class ResourceClaimTemplateStrategy(_ResourceStrategy):

@@ -9,6 +9,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, ROOT
 from crdkit.apimachinery.meta.status import forbidden
 from crdkit.apimachinery.meta.types import JsonObject
@@ -62,7 +63,9 @@ class PriorityClassStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        if new["value"] != old["value"]:
+        if self.kube.has(Feature.PRIORITY_IMMUTABLE_WORDING):
+            yield from self.validate_unchanged(new, old, "value")
+        elif new["value"] != old["value"]:
             yield errors.forbidden(ROOT / "value", "may not be changed in an update.")
         yield from self.validate_unchanged(new, old, "preemptionPolicy")
 

@@ -17,7 +17,7 @@ from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, co
 from crdkit.apiserver.registry.tables.table import NAME
 from crdkit.apiserver.resources.builtin.checks import QUALIFIED_NAME, max_bytes, one_of
 from crdkit.apiserver.resources.builtin.declarative import declared_immutable, declared_required
-from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
+from crdkit.apiserver.resources.builtin.field_types.node_selectors import deprecated_labels
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import (
     Required,
@@ -134,7 +134,7 @@ class StorageClassStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         for index, term in enumerate(new.get("allowedTopologies", ())):
             for position, requirement in enumerate(term.get("matchLabelExpressions", ())):
-                if message := DEPRECATED_LABELS.get(requirement["key"]):
+                if message := deprecated_labels(self.kube).get(requirement["key"]):
                     yield field_warning(
                         ROOT.join(("allowedTopologies", index, "matchLabelExpressions", position, "key")), message
                     )

@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.apiserver.resources.builtin.checks import TOKEN_LIFETIME, invalid_if, one_of
+from crdkit.apiserver.resources.builtin.declarative import as_promoted
 from crdkit.apiserver.resources.builtin.rules import all_of, each, struct, unique
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 
@@ -87,8 +88,9 @@ class CSIDriverStrategy(BuiltinStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
         for error in self.validate_unchanged(new, old, "spec.attachRequired"):
-            yield replace(error, path=SPEC / "attachedRequired")  # kube-apiserver misspells the field.
-        yield from self.validate_unchanged(new, old, "spec.volumeLifecycleModes")
+            is_misspelled = not self.kube.has(Feature.STORAGE_ERROR_WORDING)
+            yield replace(error, path=SPEC / "attachedRequired") if is_misspelled else error
+        yield from as_promoted(self.validate_unchanged(new, old, "spec.volumeLifecycleModes"), self.kube)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

@@ -8,15 +8,20 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.errors import field_warning
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR
-from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
+from crdkit.apiserver.resources.builtin.field_types.node_selectors import deprecated_labels
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import NON_NEGATIVE_QUANTITY
-from crdkit.apiserver.resources.builtin.rules import struct
+from crdkit.apiserver.resources.builtin.rules import not_empty, since, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
-_CAPACITY: Final = struct(nodeTopology=LABEL_SELECTOR, storageClassName=DNS_SUBDOMAIN, capacity=NON_NEGATIVE_QUANTITY)
+_CAPACITY: Final = struct(
+    nodeTopology=LABEL_SELECTOR,
+    storageClassName=since(Feature.STORAGE_ERROR_WORDING, not_empty(DNS_SUBDOMAIN), before=DNS_SUBDOMAIN),
+    capacity=NON_NEGATIVE_QUANTITY,
+)
 
 
 class CSIStorageCapacityStrategy(BuiltinStrategy):
@@ -31,10 +36,9 @@ class CSIStorageCapacityStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         selector = new.get("nodeTopology", {})
         for index, requirement in enumerate(selector.get("matchExpressions", ())):
-            if (key := requirement["key"]) in DEPRECATED_LABELS:
-                yield field_warning(
-                    ROOT.join(("nodeTopology", "matchExpressions", index, "key")), f"{key} is {DEPRECATED_LABELS[key]}"
-                )
+            key = requirement["key"]
+            if advice := deprecated_labels(self.kube).get(key):
+                yield field_warning(ROOT.join(("nodeTopology", "matchExpressions", index, "key")), f"{key} is {advice}")
         for key in selector.get("matchLabels", ()):
-            if key in DEPRECATED_LABELS:
-                yield field_warning(ROOT / "nodeTopology" / "matchLabels" / key, DEPRECATED_LABELS[key])
+            if advice := deprecated_labels(self.kube).get(key):
+                yield field_warning(ROOT / "nodeTopology" / "matchLabels" / key, advice)

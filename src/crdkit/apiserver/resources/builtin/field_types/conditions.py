@@ -11,8 +11,18 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.resources.builtin.checks import QUALIFIED_NAME, invalid_if, max_characters, one_of
-from crdkit.apiserver.resources.builtin.rules import Always, Scope, all_of, first_failure, not_empty, since, struct
+from crdkit.apiserver.resources.builtin.checks import NON_NEGATIVE, QUALIFIED_NAME, invalid_if, max_characters, one_of
+from crdkit.apiserver.resources.builtin.declarative import declared, declared_required, declared_unique
+from crdkit.apiserver.resources.builtin.rules import (
+    Always,
+    Scope,
+    all_of,
+    each,
+    first_failure,
+    not_empty,
+    since,
+    struct,
+)
 
 _REASON: Final = re.compile(r"[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?")
 _INVALID_REASON: Final = (
@@ -25,6 +35,9 @@ _INVALID_REASON: Final = (
 
 def validate_conditions(conditions: list[JsonObject], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     """Validate a list of ``metav1.Condition``."""
+    if scope.kube.has(Feature.MORE_DECLARATIVE_ERRORS):
+        yield from _DECLARED_CONDITIONS(conditions, path, scope)
+        return
     seen: set[str] = set()
     for position, condition in enumerate(conditions):
         item_path = path.index(position)
@@ -45,4 +58,17 @@ _CONDITION: Final = struct(
     lastTransitionTime=Always(_MUST_BE_SET),
     reason=all_of(first_failure(_MUST_BE_SET, _REASON_FORMAT), max_characters(1024)),
     message=max_characters(32 * 1024),
+)
+_DECLARED_CONDITIONS: Final = all_of(
+    declared_unique("type"),
+    each(
+        struct(
+            type=declared_required(QUALIFIED_NAME),
+            status=declared_required(declared(CONDITION_STATUS)),
+            observedGeneration=declared(NON_NEGATIVE),
+            lastTransitionTime=declared_required(),
+            reason=declared_required(_REASON_FORMAT, max_characters(1024)),
+            message=max_characters(32 * 1024),
+        )
+    ),
 )

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError, field_warning
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
@@ -15,15 +16,21 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_VALUE, QUALIFIED_NAME
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, struct
 
-DEPRECATED_LABELS: Final = {
+_DEPRECATED_LABELS: Final = {
     "beta.kubernetes.io/arch": 'deprecated since v1.14; use "kubernetes.io/arch" instead',
     "beta.kubernetes.io/os": 'deprecated since v1.14; use "kubernetes.io/os" instead',
     "beta.kubernetes.io/instance-type": 'deprecated since v1.17; use "node.kubernetes.io/instance-type" instead',
     "failure-domain.beta.kubernetes.io/region": 'deprecated since v1.17; use "topology.kubernetes.io/region" instead',
     "failure-domain.beta.kubernetes.io/zone": 'deprecated since v1.17; use "topology.kubernetes.io/zone" instead',
-    "node-role.kubernetes.io/master": 'use "node-role.kubernetes.io/control-plane" instead',
 }
-"""The warning for each deprecated node label."""
+
+
+def deprecated_labels(kube: KubeVersion) -> Mapping[str, str]:
+    """Return the warning for each deprecated node label."""
+    advice = 'use "node-role.kubernetes.io/control-plane" instead'
+    if kube.has(Feature.MASTER_LABEL_WARNING):
+        advice = f"deprecated since v1.20; {advice}"
+    return _DEPRECATED_LABELS | {"node-role.kubernetes.io/master": advice}
 
 
 def _validate_label_requirement(requirement: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -51,8 +58,8 @@ def term_warnings(term: JsonObject, path: FieldPath, kube: KubeVersion) -> Itera
     """Warn about deprecated labels and invalid label values in a NodeSelectorTerm."""
     for index, requirement in enumerate(term.get("matchExpressions", ())):
         item_path, key = (path / "matchExpressions").index(index), requirement["key"]
-        if key in DEPRECATED_LABELS:
-            yield field_warning(item_path / "key", f"{key} is {DEPRECATED_LABELS[key]}")
+        if advice := deprecated_labels(kube).get(key):
+            yield field_warning(item_path / "key", f"{key} is {advice}")
         for position, value in enumerate(requirement.get("values", ())):
             for message in names.label_value(value, kube):
                 yield field_warning((item_path / "values").index(position), f"{value} is invalid, {message}")

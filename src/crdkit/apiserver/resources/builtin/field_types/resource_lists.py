@@ -10,10 +10,11 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.lru import cache_short_strings
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError, field_warning
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
 from crdkit.apimachinery.meta.validation import names
-from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.resources.builtin.checks import invalid_if
 from crdkit.apiserver.resources.builtin.rules import Scope
 
@@ -125,6 +126,11 @@ def can_overcommit(name: str) -> bool:
     This is true for CPU and memory, for example, but not for huge pages or extended resources.
     """
     return is_native(name) and not name.startswith(HUGE_PAGES)
+
+
+def is_limit_only(name: str, kube: KubeVersion) -> bool:
+    """Return whether a resource can have a limit but no request. Using one needs an alpha feature gate."""
+    return name in ("pids", "swap") and kube.has(Feature.LIMIT_ONLY_RESOURCES)
 
 
 def is_integer(name: str) -> bool:

@@ -52,6 +52,18 @@ def container_total(spec: JsonObject, section: str) -> ResourceList:
     return total
 
 
+def unlimited_resources(spec: JsonObject, kube: KubeVersion) -> set[str]:
+    """Return which of CPU and memory have no total limit, because a container has none or one of zero."""
+    if not kube.has(Feature.PARTIAL_LIMITS_IGNORED):
+        return set()
+    return {
+        name
+        for container in (*(spec.get("containers") or ()), *spec.get("initContainers", ()))
+        for name in CPU_AND_MEMORY
+        if not quantity(container["resources"].get("limits", {}).get(name, "0")).number
+    }
+
+
 def pod_requests(spec: JsonObject) -> ResourceList:
     """Return the effective requests of a pod, including its overhead."""
     total: ResourceList = container_total(spec, "requests") | spec.get("resources", {}).get("requests", {})

@@ -11,8 +11,13 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.claim_spec import set_claim_spec_defaults
-from crdkit.apiserver.resources.builtin.field_types.resource_lists import HUGE_PAGES, max_lists, round_up
-from crdkit.apiserver.resources.core.pod.compute import CPU_AND_MEMORY, container_total, is_pod_level_resource
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import HUGE_PAGES, is_limit_only, max_lists, round_up
+from crdkit.apiserver.resources.core.pod.compute import (
+    CPU_AND_MEMORY,
+    container_total,
+    is_pod_level_resource,
+    unlimited_resources,
+)
 from crdkit.apiserver.resources.core.pod.traversal import HOOKS, PROBES, all_containers
 
 _SPEC: Final = {
@@ -71,17 +76,29 @@ def set_pod_defaults(pod: JsonObject, kube: KubeVersion) -> None:
     if spec["terminationGracePeriodSeconds"] < 0:
         spec["terminationGracePeriodSeconds"] = 1
     for container in (*(spec.get("containers") or ()), *spec.get("initContainers", ())):
-        if limits := container["resources"].get("limits"):
-            _fill(container["resources"].setdefault("requests", {}), limits)
+        for name, limit in container["resources"].get("limits", {}).items():
+            if not is_limit_only(name, kube):
+                container["resources"].setdefault("requests", {}).setdefault(name, limit)
         for port in container.get("ports", ()):
             if spec.get("hostNetwork") and port["containerPort"]:
                 port.setdefault("hostPort", port["containerPort"])
+    if kube.has(Feature.PROBE_PROTOCOL):
+        _set_http_protocols(spec)
     if kube.has(Feature.POD_LEVEL_RESOURCES) and not kube.has(Feature.LATE_POD_LEVEL_DEFAULTS):
         _set_early_pod_level_defaults(spec)
     _align_pod_ips(pod["status"])
     for item in (*pod["status"].get("initContainerStatuses", ()), *pod["status"].get("containerStatuses", ())):
         round_up(item.get("allocatedResources"))
         _round_requirements(item)
+
+
+def _set_http_protocols(spec: JsonObject) -> None:
+    for container in all_containers(spec):
+        probes = [container[name] for name in container.keys() & PROBES]
+        hooks = [hook for name, hook in container.get("lifecycle", {}).items() if name in HOOKS]
+        for handler in (*probes, *hooks):
+            if "httpGet" in handler:
+                handler["httpGet"].setdefault("protocol", "HTTP1")
 
 
 def _set_early_pod_level_defaults(spec: JsonObject) -> None:
@@ -92,7 +109,7 @@ def _set_early_pod_level_defaults(spec: JsonObject) -> None:
             _set_pod_level_requests(spec)
 
 
-def set_pod_level_defaults(spec: JsonObject) -> None:
+def set_pod_level_defaults(spec: JsonObject, kube: KubeVersion) -> None:
     """Complete the requests and limits in a pod's ``spec.resources`` from those of its containers, in place (KEP-2837).
 
     From 1.37, this follows mutating admission, so that it counts the containers that webhooks inject.
@@ -100,7 +117,7 @@ def set_pod_level_defaults(spec: JsonObject) -> None:
     if spec.get("resources"):
         _set_huge_page_limits(spec)
         _set_pod_level_requests(spec)
-        _set_pod_level_limits(spec)
+        _set_pod_level_limits(spec, kube)
 
 
 def _set_huge_page_limits(spec: JsonObject) -> None:
@@ -119,14 +136,15 @@ def _set_pod_level_requests(spec: JsonObject) -> None:
             resources.setdefault("requests", {}).setdefault(name, value)
 
 
-def _set_pod_level_limits(spec: JsonObject) -> None:
+def _set_pod_level_limits(spec: JsonObject, kube: KubeVersion) -> None:
     """Limit each requested resource that every container limits, to their total or to the request if that is more."""
     resources = spec["resources"]
     total = container_total(spec, "limits")
     max_lists(total, resources.get("requests", {}))
     containers = all_containers(spec)
+    unlimited = unlimited_resources(spec, kube)
     for name in filter(is_pod_level_resource, resources.get("requests", ())):
-        if all(name in container["resources"].get("limits", ()) for container in containers):
+        if name not in unlimited and all(name in container["resources"].get("limits", ()) for container in containers):
             resources.setdefault("limits", {}).setdefault(name, total[name])
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -9,22 +11,24 @@ from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.resources.core.pod.compute import is_sidecar
 from crdkit.apiserver.resources.core.pod.traversal import all_containers
 
+NETWORK_GATE: Final = "NetworkIsolatedPods"
+
 
 def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
-    """Remove image volumes, stop signals and restart policies if their gates are off and the stored spec has none.
+    """Remove image volumes, stop signals and the like if their gates are off and the stored spec has none.
 
     ``old`` is the stored spec, or empty on create.
     """
     if not kube.has(Feature.IMAGE_VOLUMES) and (images := _image_volumes(spec)) and not _image_volumes(old):
         _drop_named([spec], "volumes", images)
         _drop_named(all_containers(spec), "volumeMounts", images)
-    if (stopped := _with_stop_signal(spec)) and not (
-        is_enabled("ContainerStopSignals", kube) or _with_stop_signal(old)
-    ):
+    if (stopped := _with_stop_signal(spec)) and not (kube.has(Feature.STOP_SIGNALS) or _with_stop_signal(old)):
         for container in stopped:
             del container["lifecycle"]["stopSignal"]
             if not container["lifecycle"]:
                 del container["lifecycle"]
+    if spec.get("podNetwork") == "Default" and "podNetwork" not in old and not is_enabled(NETWORK_GATE, kube):
+        del spec["podNetwork"]  # Validation rejects any other value.
     drops_policies = kube.has(Feature.DROP_CONTAINER_RESTART_POLICY) and not kube.has(Feature.CONTAINER_RESTART_RULES)
     if drops_policies and not _with_restart_policy(old):
         for container in _with_restart_policy(spec):

@@ -66,7 +66,7 @@ class PodStrategy(BuiltinStrategy):
         spec = obj["spec"]
         drop_disabled_spec_fields(spec, {}, self.kube)
         if self.kube.has(Feature.LATE_POD_LEVEL_DEFAULTS):
-            set_pod_level_defaults(spec)
+            set_pod_level_defaults(spec, self.kube)
             obj["status"].pop("qosClass", None)
         obj["status"] = {"phase": "Pending", "qosClass": obj["status"].get("qosClass") or qos_class(spec, self.kube)}
         if "schedulingGates" in spec:

@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.addresses import ip_warnings
 from crdkit.apiserver.resources.builtin.field_types.claim_spec import claim_spec_warnings
-from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS, term_warnings
+from crdkit.apiserver.resources.builtin.field_types.node_selectors import deprecated_labels, term_warnings
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import fractional_byte_warnings
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.rules import repeated
@@ -86,8 +86,8 @@ def _all_warnings(pod: JsonObject, root: FieldPath, kube: KubeVersion) -> Iterat
 
 def _scheduling_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:
     for key in spec.get("nodeSelector", ()):
-        if key in DEPRECATED_LABELS:
-            yield field_warning((path / "nodeSelector").key(key), DEPRECATED_LABELS[key])
+        if advice := deprecated_labels(kube).get(key):
+            yield field_warning((path / "nodeSelector").key(key), advice)
     if affinity := spec.get("affinity", {}).get("nodeAffinity"):
         affinity_path = path / "affinity" / "nodeAffinity"
         for term, item_path in items(affinity.get(REQUIRED, {}), "nodeSelectorTerms", affinity_path / REQUIRED):
@@ -95,8 +95,9 @@ def _scheduling_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -
         for term, item_path in items(affinity, PREFERRED, affinity_path):
             yield from term_warnings(term["preference"], item_path / "preference", kube)
     for constraint, item_path in items(spec, "topologySpreadConstraints", path):
-        if (key := constraint["topologyKey"]) in DEPRECATED_LABELS:
-            yield field_warning(item_path / "topologyKey", f"{key} is {DEPRECATED_LABELS[key]}")
+        key = constraint["topologyKey"]
+        if advice := deprecated_labels(kube).get(key):
+            yield field_warning(item_path / "topologyKey", f"{key} is {advice}")
         if "labelSelector" not in constraint:
             yield field_warning(item_path / "labelSelector", _NULL_SELECTOR)
 

@@ -15,6 +15,7 @@ from crdkit.apiserver.resources.builtin.checks import QUALIFIED_NAME, invalid_if
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
     can_overcommit,
     divide,
+    is_limit_only,
     milli_value,
     quantity_struct,
     round_up,
@@ -76,7 +77,11 @@ def _validate_limit(limit: JsonObject, path: FieldPath, scope: Scope) -> Iterato
             yield errors.forbidden(path / section, "may not be specified when `type` is 'Pod'")
             continue
         for name, value in limit[section].items():
-            yield from validate_name(name, (path / section).key(name), scope)
+            if is_limit_only(name, scope.kube):
+                detail = f"{name} may only be specified in pod and container limits, not in a LimitRange"
+                yield errors.forbidden((path / section).key(name), detail)
+            else:
+                yield from validate_name(name, (path / section).key(name), scope)
             by_resource.setdefault(name, {})[section] = value
     if limit["type"] == "PersistentVolumeClaim" and {"min", "max"}.isdisjoint(by_resource.get("storage", ())):
         detail = "either minimum or maximum storage value is required, but neither was provided"

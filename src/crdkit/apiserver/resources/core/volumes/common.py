@@ -7,6 +7,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError, field_warning
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of
@@ -46,11 +47,12 @@ def class_annotation_warnings(obj: JsonObject) -> Iterator[str]:
         yield field_warning((METADATA / "annotations").key(CLASS_ANNOTATION), f"deprecated since v1.8; {advice}")
 
 
-def validate_sizes(sizes: Mapping[str, str], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+def validate_sizes(sizes: Mapping[str, str], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     """Yield an error for each negative quantity in a map of volume sizes, such as ``{"storage": "-1Gi"}``."""
     for name, size in sizes.items():
         if quantity(size).number < 0:
-            yield errors.invalid(path.key(name), milli_value(size) // 1000, "must be a valid resource quantity")
+            shown = size if scope.kube.has(Feature.STORAGE_ERROR_WORDING) else milli_value(size) // 1000
+            yield errors.invalid(path.key(name), shown, "must be a valid resource quantity")
 
 
 def format_access_modes(holder: JsonObject) -> str:

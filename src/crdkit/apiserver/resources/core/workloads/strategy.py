@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.errors import FieldError, field_warning
-from crdkit.apimachinery.meta.paths import METADATA, SPEC
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.registry.tables.builder import build_table
@@ -19,6 +19,7 @@ from crdkit.apiserver.resources.core.pod.defaults import set_spec_defaults
 from crdkit.apiserver.resources.core.pod.template import drop_disabled_template_fields
 from crdkit.apiserver.resources.core.pod.warnings import pod_warnings
 from crdkit.apiserver.resources.core.workloads.columns import container_columns, selector_column
+from crdkit.apiserver.resources.core.workloads.pod_groups import validate_group_annotations, validate_same_annotations
 from crdkit.apiserver.resources.core.workloads.validation import WorkloadScope, validate_collision_count
 
 TEMPLATE: Final = SPEC / "template"
@@ -36,6 +37,8 @@ class WorkloadStrategy(BuiltinStrategy):
     template_path = TEMPLATE
     warns_about_name = True
     """Whether a name that is not a DNS label causes a warning."""
+    group_annotations: tuple[str, ...] = ()
+    """The immutable annotations that assign the kind's pods to a pod group."""
 
     def pod_template(self, obj: JsonObject) -> JsonObject:
         """Return an object's pod template."""
@@ -73,8 +76,15 @@ class WorkloadStrategy(BuiltinStrategy):
             drop_disabled_template_fields(template, old and self.pod_template(old), self.kube)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return self.validate_spec(obj, None)
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_spec(obj, None)
+        if self.group_annotations:
+            yield from validate_group_annotations(obj, None, ROOT, self.kube)
+
+    @override
+    def validate_metadata_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from super().validate_metadata_update(new, old)
+        yield from validate_same_annotations(self.group_annotations, new, old, self.kube)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:

@@ -29,7 +29,7 @@ from crdkit.apiserver.resources.builtin.resource import BuiltinResource
 from crdkit.apiserver.resources.builtin.rules import Scope, since, struct
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy
 from crdkit.apiserver.resources.core.pod.conditions import set_condition
-from crdkit.apiserver.resources.core.pod.subresources.actions import CREATED, change_pod
+from crdkit.apiserver.resources.core.pod.subresources.actions import change_pod, success_status
 from crdkit.apiserver.resources.core.pod.validation.annotations import validate_annotation_update
 from crdkit.apiserver.resources.core.pod.validation.common import PodScope
 
@@ -54,8 +54,8 @@ async def bind(store: Store, pods: Resource, ctx: WriteContext, binding: JsonObj
         raise unknown(errors.aggregate(field_errors, store.kube))
     if not name:
         raise bad_request("Name parameter required.")
-    await change_pod(store, pods, ctx, name, partial(_assign, binding, pods.info))
-    return CREATED
+    entry = await change_pod(store, pods, ctx, name, partial(_assign, binding, pods.info))
+    return success_status(entry, store.kube)
 
 
 def _validate_target(target: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:

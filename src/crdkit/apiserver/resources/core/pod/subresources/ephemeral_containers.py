@@ -7,14 +7,18 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.equality import semantic_equal
 from crdkit.apiserver.registry.strategy import copy_field
+from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.updates import describe_changes
 from crdkit.apiserver.resources.core.pod.subresources.spec_update import WHOLE_POD, SpecUpdateStrategy
+from crdkit.apiserver.resources.core.pod.traversal import all_containers
 from crdkit.apiserver.resources.core.pod.validation.annotations import MIRROR_POD
 
 _MAX_DIFFS: Final = 2
@@ -47,3 +51,19 @@ class EphemeralContainersStrategy(SpecUpdateStrategy):
                 if changed <= _MAX_DIFFS:
                     changes = describe_changes("core.v1.EphemeralContainer", after, before, self.kube)
                 yield errors.forbidden(path, f"{subject} may not be changed\n{changes}")
+        if self.kube.has(Feature.CONTAINER_NAME_IN_STATUS):
+            yield from _validate_no_statuses(new["spec"], old)
+
+
+def _validate_no_statuses(spec: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+    """Reject a new ephemeral container whose name is in a status that belongs to no container."""
+    lists = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
+    taken = {status["name"] for name in lists for status in old["status"].get(name, ())}
+    taken -= {container["name"] for container in all_containers(old["spec"])}
+    for container, path in items(spec, "ephemeralContainers", SPEC):
+        if container["name"] in taken:
+            yield errors.forbidden(
+                path / "name",
+                f"a status for container {fmt.quote(container['name'])} is still present; "
+                "the name may not be reused until the previous container's status is removed",
+            )

@@ -34,7 +34,7 @@ from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.registry.store import Store
 from crdkit.apiserver.resources.core.pod.conditions import is_finished, set_condition
-from crdkit.apiserver.resources.core.pod.subresources.actions import CREATED, change_pod, read_pod
+from crdkit.apiserver.resources.core.pod.subresources.actions import change_pod, read_pod, success_status
 
 _MAX_DISRUPTED_PODS: Final = 2000
 _MAX_ATTEMPTS: Final = 20
@@ -66,8 +66,8 @@ async def evict(store: Store, pods: Resource, ctx: WriteContext, eviction: JsonO
         options.uid = options.uid or pod["metadata"]["uid"]  # A pod that replaces this one has not been charged.
         await change_pod(store, pods, ctx, name, mark)
         options.resource_version = None
-    await delete_entry(store, pods, entry.key, options)
-    return CREATED
+    deletion = await delete_entry(store, pods, entry.key, options)
+    return success_status(deletion.entry, store.kube)
 
 
 async def _charge_budget(cluster: Cluster, pod: JsonObject, kube: KubeVersion, *, dry_run: bool) -> None:

@@ -14,7 +14,7 @@ from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.resources.builtin.checks import ANNOTATIONS, LABEL_SELECTOR, invalid_if, one_of
 from crdkit.apiserver.resources.builtin.field_types.signer_names import validate_signer_name
 from crdkit.apiserver.resources.builtin.rules import Always, Required, Scope, first_failure, not_empty, struct
-from crdkit.apiserver.resources.core.pod.validation.common import FILE_PATH
+from crdkit.apiserver.resources.core.pod.validation.common import FILE_PATH, LINUX_ID
 
 CERTIFICATE_PATHS: Final = ("credentialBundlePath", "keyPath", "certificateChainPath")
 """The fields of a podCertificate source that name a file."""
@@ -80,13 +80,14 @@ _BUNDLES_BY_SIGNER: Final = struct(
     signerName=not_empty(validate_signer_name, detail="must be a valid signer name"), labelSelector=LABEL_SELECTOR
 )
 
-CLUSTER_TRUST_BUNDLE: Final = struct(_validate_bundle_reference, path=FILE_PATH)
+CLUSTER_TRUST_BUNDLE: Final = struct(_validate_bundle_reference, path=FILE_PATH, user=LINUX_ID)
 USER_ANNOTATIONS: Final = first_failure(ANNOTATIONS, _validate_user_annotation_prefixes)
 POD_CERTIFICATE: Final = struct(
     _validate_lifetime,
     _validate_has_file,
     signerName=Required(validate_signer_name),
     userAnnotations=USER_ANNOTATIONS,
+    user=LINUX_ID,
     keyType=Always(one_of("RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519")),
     **dict.fromkeys(CERTIFICATE_PATHS, FILE_PATH.check),
 )

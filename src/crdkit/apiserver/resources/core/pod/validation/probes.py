@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from typing import Final
+from urllib.parse import unquote
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.types import get_type
 from crdkit.apiserver.resources.builtin.checks import GREATER_THAN_0, NON_NEGATIVE, invalid_if, one_of
 from crdkit.apiserver.resources.builtin.field_types.addresses import validate_port
 from crdkit.apiserver.resources.builtin.rules import Required, all_of, each, reported_as, struct
@@ -23,6 +25,25 @@ def _validate_sleep(sleep: JsonObject, path: FieldPath, scope: PodScope) -> Iter
         yield errors.invalid(path, sleep["seconds"], detail)
 
 
+def _validate_http2(action: JsonObject, path: FieldPath, _scope: PodScope) -> Iterator[FieldError]:
+    if action.get("protocol") != "HTTP2":
+        return
+    if action["scheme"] != "HTTP":
+        yield errors.invalid(path / "protocol", action["protocol"], "is only supported with HTTP (H2C)")
+    elif "host" in action:
+        yield errors.invalid(path / "host", action["host"], 'must be empty when `protocol` is "HTTP2"')
+
+
+def _validate_stop_signal(signal: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
+    if "os" not in scope.spec:
+        yield errors.forbidden(path, "may not be set for containers with empty `spec.os.name`")
+    elif scope.os == "windows":
+        yield from one_of("SIGKILL", "SIGTERM")(signal, path, scope)
+    elif scope.os == "linux":
+        signals = unquote(get_type("core.v1.Signal", scope.kube).options["enum"]).split(",")
+        yield from one_of(*signals)(signal, path, scope)
+
+
 _HEADER_NAME: Final = invalid_if(
     lambda name: not re.fullmatch("[-A-Za-z0-9]+", name),
     "a valid HTTP header must consist of alphanumeric characters or '-' "
@@ -33,9 +54,15 @@ _HANDLER: Final = union(
     "handler",
     {
         "exec": struct(command=Required()),
-        "httpGet": struct(port=validate_port, scheme=one_of("HTTP", "HTTPS"), httpHeaders=_HEADERS),
+        "httpGet": struct(
+            _validate_http2,
+            port=validate_port,
+            scheme=one_of("HTTP", "HTTPS"),
+            httpHeaders=_HEADERS,
+            protocol=one_of("HTTP1", "HTTP2"),
+        ),
         "tcpSocket": struct(port=validate_port),
-        "grpc": struct(port=validate_port),
+        "grpc": struct(port=validate_port, mode=one_of("Plaintext", "TLS")),
         "sleep": _validate_sleep,
     },
 )
@@ -53,7 +80,7 @@ _NO_GRACE_PERIOD: Final = struct(
 )
 
 PROBES_AND_HOOKS: Final = struct(
-    lifecycle=struct(postStart=_HANDLER, preStop=_HANDLER),
+    lifecycle=struct(postStart=_HANDLER, preStop=_HANDLER, stopSignal=_validate_stop_signal),
     livenessProbe=all_of(_HANDLER, _TIMING, _ONE_SUCCESS),
     readinessProbe=all_of(_HANDLER, _TIMING, _NO_GRACE_PERIOD),
     startupProbe=all_of(_HANDLER, _TIMING, _ONE_SUCCESS),

@@ -18,7 +18,7 @@ from crdkit.apiserver.resources.core.pod.validation.certificate_projections impo
     CLUSTER_TRUST_BUNDLE,
     POD_CERTIFICATE,
 )
-from crdkit.apiserver.resources.core.pod.validation.common import FILE_PATH
+from crdkit.apiserver.resources.core.pod.validation.common import FILE_PATH, LINUX_ID
 from crdkit.apiserver.resources.core.pod.validation.environment import VOLUME_FIELD_REF, validate_resource_ref
 
 
@@ -61,18 +61,22 @@ def _files(kind: str, projection: JsonObject) -> list[tuple[str, str]]:
 
 
 _MODE: Final = between(0, 0o777, "must be a number between 0 and 0777 (octal), both inclusive")
-_KEYS: Final = each(struct(key=Required(), path=FILE_PATH, mode=_MODE))
-_DOWNWARD_FILE: Final = struct(_validate_downward_source, path=FILE_PATH, fieldRef=VOLUME_FIELD_REF, mode=_MODE)
+_KEYS: Final = each(struct(key=Required(), path=FILE_PATH, mode=_MODE, user=LINUX_ID))
+_DOWNWARD_FILE: Final = struct(
+    _validate_downward_source, path=FILE_PATH, fieldRef=VOLUME_FIELD_REF, mode=_MODE, user=LINUX_ID
+)
 
-SECRET: Final = struct(secretName=Required(), defaultMode=_MODE, items=_KEYS)
-CONFIG_MAP: Final = struct(name=Required(), defaultMode=_MODE, items=_KEYS)
-DOWNWARD_API: Final = struct(defaultMode=_MODE, items=reported_as("", each(_DOWNWARD_FILE, indexed=False)))
+SECRET: Final = struct(secretName=Required(), defaultMode=_MODE, defaultUser=LINUX_ID, items=_KEYS)
+CONFIG_MAP: Final = struct(name=Required(), defaultMode=_MODE, defaultUser=LINUX_ID, items=_KEYS)
+DOWNWARD_API: Final = struct(
+    defaultMode=_MODE, defaultUser=LINUX_ID, items=reported_as("", each(_DOWNWARD_FILE, indexed=False))
+)
 _PROJECTION: Final = struct(
     secret=struct(name=Required(), items=_KEYS),
     configMap=CONFIG_MAP,
     downwardAPI=DOWNWARD_API,
-    serviceAccountToken=struct(expirationSeconds=TOKEN_LIFETIME),
+    serviceAccountToken=struct(expirationSeconds=TOKEN_LIFETIME, user=LINUX_ID),
     clusterTrustBundle=CLUSTER_TRUST_BUNDLE,
     podCertificate=POD_CERTIFICATE,
 )
-PROJECTED: Final = struct(_validate_projections, defaultMode=_MODE, sources=each(_PROJECTION))
+PROJECTED: Final = struct(_validate_projections, defaultMode=_MODE, defaultUser=LINUX_ID, sources=each(_PROJECTION))

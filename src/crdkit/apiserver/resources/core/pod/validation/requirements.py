@@ -10,6 +10,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.quantity import QuantityError
 from crdkit.apimachinery.meta.types import JsonObject
@@ -19,6 +20,7 @@ from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
     HUGE_PAGES,
     ResourceList,
     can_overcommit,
+    is_limit_only,
     milli_value,
     quantity,
     validate_container_resource_name,
@@ -94,6 +96,10 @@ def _validate_claims(claims: list[JsonObject], path: FieldPath, scope: PodScope)
 
 
 def _validate_pod_level_name(name: str, path: FieldPath, scope: Scope) -> list[FieldError]:
+    if name == "pids" and is_limit_only(name, scope.kube):
+        if path.parent[-1] == "requests":
+            return [errors.forbidden(path, "pids may only be specified in limits, not requests")]
+        return [errors.forbidden(path, "requires the PerPodPIDLimit feature gate")]
     field_errors = list(validate_resource_name(name, path, scope))
     if field_errors or is_pod_level_resource(name):
         return field_errors
@@ -123,6 +129,17 @@ def validate_pod_resources(resources: JsonObject, path: FieldPath, scope: PodSco
         for name in _exceeding(limits, resources.get("limits", {})):
             detail = f"must be less than or equal to pod limits of {resources['limits'][name]}"
             yield errors.invalid(item_path.key(name) / "limits", limits[name], detail)
+    if scope.kube.has(Feature.INIT_LIMITS_FIT_POD) and not any(_validate_init_limits(scope.old_spec, path.parent)):
+        yield from _validate_init_limits(scope.spec, path.parent)
+
+
+def _validate_init_limits(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    bounds = spec.get("resources", {}).get("limits", {})
+    for container, item_path in items(spec, "initContainers", path):
+        limits = container["resources"].get("limits", {})
+        for name in _exceeding(limits, bounds):
+            detail = f"must be less than or equal to pod limits of {bounds[name]}"
+            yield errors.invalid((item_path / "resources" / "limits").key(name), limits[name], detail)
 
 
 def validate_overhead(overhead: ResourceList, path: FieldPath, scope: Scope) -> Iterable[FieldError]:

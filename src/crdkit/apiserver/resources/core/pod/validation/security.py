@@ -14,6 +14,7 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.resources.builtin.checks import invalid_if, max_bytes, one_of
+from crdkit.apiserver.resources.builtin.declarative import declared
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, each, not_empty, since, struct, unique
 from crdkit.apiserver.resources.core.pod.traversal import all_containers, containers_with_paths
 from crdkit.apiserver.resources.core.pod.validation.common import LINUX_ID, RELATIVE_PATH, PodScope
@@ -59,6 +60,13 @@ def _validate_seccomp_file(profile: JsonObject, path: FieldPath, scope: Scope) -
     elif name is not None:
         value = error_value("core.v1.SeccompProfile", profile, scope.kube)
         yield errors.invalid(path, value, "can only be set when seccomp type is Localhost")
+
+
+def _validate_seccomp_artifact(profile: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if "oci" in profile and profile["type"] != "OCI":
+        yield errors.invalid(path / "oci", "", 'may only be specified when `type` is "OCI"')
+    elif "oci" not in profile and profile["type"] == "OCI":
+        yield errors.invalid(path / "oci", "", 'must be specified when `type` is "OCI"')
 
 
 def _validate_apparmor_name(profile: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -112,7 +120,9 @@ _COMMON: Final = struct(
     runAsUser=LINUX_ID,
     runAsGroup=LINUX_ID,
     seccompProfile=struct(
-        _validate_seccomp_file, type=Required(_PROFILE_TYPE, detail="type is required when seccompProfile is set")
+        _validate_seccomp_file,
+        since(Feature.SECCOMP_UNION, declared(_validate_seccomp_artifact)),
+        type=Required(_PROFILE_TYPE, detail="type is required when seccompProfile is set"),
     ),
     windowsOptions=WINDOWS_OPTIONS,
     appArmorProfile=APPARMOR_PROFILE,

@@ -10,6 +10,7 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.resources.builtin.checks import (
     ANNOTATIONS,
     DNS_LABEL,
@@ -20,8 +21,10 @@ from crdkit.apiserver.resources.builtin.checks import (
     between,
     one_of,
 )
+from crdkit.apiserver.resources.builtin.declarative import declared
 from crdkit.apiserver.resources.builtin.rules import all_of, each, forbid, reported_as, struct
 from crdkit.apiserver.resources.builtin.updates import without_existing
+from crdkit.apiserver.resources.core.pod.gated_fields import NETWORK_GATE
 from crdkit.apiserver.resources.core.pod.validation.annotations import validate_pod_annotations, validate_profiles_match
 from crdkit.apiserver.resources.core.pod.validation.common import TRIMMED_IMAGE, PodScope
 from crdkit.apiserver.resources.core.pod.validation.containers import (
@@ -47,6 +50,13 @@ from crdkit.apiserver.resources.core.pod.validation.security import POD_SECURITY
 from crdkit.apiserver.resources.core.pod.validation.volumes import validate_volumes
 from crdkit.apiserver.resources.core.pod.validation.windows import OS, validate_host_process, validate_os_fields
 
+
+def _validate_network(network: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
+    if not is_enabled(NETWORK_GATE, scope.kube):
+        yield errors.forbidden(path, f"the {NETWORK_GATE} feature gate is disabled")
+    yield from declared(one_of("Default", "Isolated"))(network, path, scope)
+
+
 _SPEC: Final = struct(
     validate_container_names,
     validate_dns_config,
@@ -68,6 +78,7 @@ _SPEC: Final = struct(
     schedulingGates=SCHEDULING_GATES,
     topologySpreadConstraints=SPREAD_CONSTRAINTS,
     hostnameOverride=HOSTNAME_OVERRIDE,
+    podNetwork=_validate_network,
     serviceAccountName=DNS_SUBDOMAIN,
     nodeName=DNS_SUBDOMAIN,
     activeDeadlineSeconds=between(1, MAX_INT32),

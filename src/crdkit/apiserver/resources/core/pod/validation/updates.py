@@ -7,6 +7,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -25,6 +26,11 @@ _IMMUTABLE: Final = (
     "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,"
     "`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),"
     "`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)"
+)
+_MUTABLE_WHILE_GATED: Final = (
+    ",`spec.schedulingGates` (only deletions of existing scheduling gates),"
+    "`spec.nodeSelector` (only additions, and only while the pod has scheduling gates),"
+    "`spec.affinity.nodeAffinity` (only while the pod has scheduling gates)"
 )
 _IMAGES: Final = each(struct(image=Required(TRIMMED_IMAGE)))
 
@@ -52,7 +58,8 @@ def validate_spec_update(new: JsonObject, old: JsonObject, scope: Scope) -> Iter
     remaining = _without_allowed_changes(new, old)
     if not semantic_equal("core.v1.PodSpec", remaining, old, scope.kube):
         changes = describe_changes("core.v1.PodSpec", remaining, old, scope.kube)
-        yield errors.forbidden(SPEC, f"{_IMMUTABLE}\n{changes}")
+        placement = _MUTABLE_WHILE_GATED if scope.kube.has(Feature.POD_UPDATE_LISTS_PLACEMENT) else ""
+        yield errors.forbidden(SPEC, f"{_IMMUTABLE}{placement}\n{changes}")
 
 
 def _without_allowed_changes(new: JsonObject, old: JsonObject) -> JsonObject:

@@ -143,7 +143,10 @@ TEMPLATE_METADATA: Final = struct(_validate_claim_metadata, annotations=ANNOTATI
 _CLAIM_TEMPLATE: Final = struct(metadata=TEMPLATE_METADATA, spec=CLAIM_SPEC)
 
 SOURCES: Final[Mapping[str, Check]] = {
-    "emptyDir": struct(sizeLimit=_validate_size_limit),
+    "emptyDir": struct(
+        sizeLimit=_validate_size_limit,
+        mode=between(0, 0o1777, "must be a number between 0 and 01777 (octal), both inclusive"),
+    ),
     "hostPath": struct(
         path=Required(NO_BACKSTEPS),
         type=one_of(
