@@ -13,8 +13,9 @@ from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import ErrorKind, FieldError
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.validation import objectmeta
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.rules import (
     Always,
@@ -38,7 +39,11 @@ def as_declared(found: Iterable[FieldError], kube: KubeVersion) -> Iterable[Fiel
     """Mark errors as those of declarative validation, if the release enforces it."""
     if not kube.has(Feature.DECLARATIVE_ERRORS):
         return found
-    return [_DeclaredError(error.kind, error.path, error.value, error.detail, error.check) for error in found]
+    return list(map(_marked, found))
+
+
+def _marked(error: FieldError) -> FieldError:
+    return _DeclaredError(error.kind, error.path, error.value, error.detail, error.check)
 
 
 def declared(check: Check, before: Check | None = None) -> Check:
@@ -108,5 +113,11 @@ def in_reported_order(found: list[FieldError], kube: KubeVersion) -> list[FieldE
     """Return an object's errors without repeats, and with those of declarative validation at the end."""
     if not kube.has(Feature.DECLARATIVE_ERRORS):
         return found
-    distinct = {error.text(kube): error for error in found}
+    reported = (_with_declared_metadata(error, kube) for error in found)
+    distinct = {error.text(kube): error for error in reported}
     return sorted(distinct.values(), key=lambda error: isinstance(error, _DeclaredError))
+
+
+def _with_declared_metadata(error: FieldError, kube: KubeVersion) -> FieldError:
+    replacement = objectmeta.as_declared(error, METADATA, kube)
+    return _marked(replacement) if replacement else error
