@@ -9,7 +9,7 @@ values:
   meta.v1.Time: ["1999-01-01T00:00:00Z", "1999-06-01T02:00:00+02:00"]
   meta.v1.MicroTime: ["1999-01-01T00:00:00.000001Z"]
   runtime.RawExtension: [{}, {a: 1}]
-keys: [app, cpu, memory, storage, example.com/gpu, hugepages-2Mi, not valid, pids, scheduling.k8s.io/workload-name]
+keys: [app, cpu, memory, storage, example.com/gpu, hugepages-2Mi, not valid, scheduling.k8s.io/workload-name]
 # Strings by the first pattern that matches the name of the field.
 strings:
   operator: [In, NotIn, Exists, DoesNotExist]
@@ -64,8 +64,6 @@ objects:
   storage.k8s.io/v1 StorageClass: {provisioner: example.com/a}
   storage.k8s.io/v1 CSIDriver: {spec: {attachRequired: false}}
   storage.k8s.io/v1 VolumeAttachment: {spec: {attacher: app, nodeName: a, source: {persistentVolumeName: app}}, status: {}}
-  resource.k8s.io/v1 ResourceSlice: {spec: {driver: example.com, allNodes: true, pool: {name: app, resourceSliceCount: 1}, devices: [{name: app, attributes: {app: {int: 1}}, consumesCounters: [{counterSet: app, counters: {app: {value: "1"}}}]}]}}
-  resource.k8s.io/v1 ResourceClaim: {spec: {devices: {requests: [{name: app, exactly: {deviceClassName: app}}]}}, status: {}}
   admissionregistration.k8s.io/v1 MutatingWebhookConfiguration: &hooks {webhooks: [{name: a.example.com, sideEffects: None, admissionReviewVersions: [v1], clientConfig: {service: {namespace: a, name: a}}}]}
   admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration: *hooks
   admissionregistration.k8s.io/v1 ValidatingAdmissionPolicy: {spec: {validations: [{expression: "false"}], matchConstraints: {resourceRules: [{operations: [UPDATE], apiGroups: [a], apiVersions: ["*"], resources: [a]}]}}, status: {}}

@@ -47,8 +47,8 @@ def test_controllers_work_with_the_beta_apis(version: str, gates: str) -> None:
 
 
 def test_gate_that_is_not_implemented_causes_a_warning() -> None:
-    with pytest.warns(UserWarning, match="ContainerStopSignals"):
-        Server(feature_gates={"ContainerStopSignals": True})
+    with pytest.warns(UserWarning, match="PodLogsQuerySplitStreams"):
+        Server(feature_gates={"PodLogsQuerySplitStreams": True})
 
 
 @pytest.mark.parametrize(

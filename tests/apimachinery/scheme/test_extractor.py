@@ -49,6 +49,9 @@ const (
     f"{STAGING}/kube-aggregator/pkg/apis/apiregistration/v1/doc.go": "",
     f"{STAGING}/client-go/features/known_features.go": "",
     f"{STAGING}/component-base/logs/api/v1/kube_features.go": "",
+    "staging/src/k8s.io/api/toys/v1beta1/zz_generated.prerelease-lifecycle.go": """
+func (in *Kite) APILifecycleRemoved() (major, minor int) {
+""",
     "pkg/features/kube_features.go": """
     Paint: {
         {Version: version.MustParse("1.36"), Default: true, PreRelease: featuregate.Beta},

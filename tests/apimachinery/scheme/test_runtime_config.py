@@ -45,7 +45,7 @@ def test_a_named_gate_overrides_its_stage():
 
 
 def test_default_values_change_nothing():
-    assert configured(V1_36, "ContainerStopSignals=false,MutatingAdmissionPolicy=true") == (V1_36, [])
+    assert configured(V1_36, "PodLogsQuerySplitStreams=false,MutatingAdmissionPolicy=true") == (V1_36, [])
 
 
 @pytest.mark.parametrize(
@@ -68,7 +68,7 @@ def test_invalid_settings_are_rejected(kube, gates, apis, message):
 @pytest.mark.parametrize(
     ("gates", "apis", "ending"),
     [
-        ("ContainerStopSignals=true", "", "their fields: ContainerStopSignals"),
+        ("PodLogsQuerySplitStreams=true", "", "their fields: PodLogsQuerySplitStreams"),
         ("", "coordination.k8s.io/v1beta1", "does not serve the API coordination.k8s.io/v1beta1"),
         ("", "batch/v1/jobs=false", "serves them anyway: batch/v1"),
         ("", "api/all=true", "no alpha API other than MutatingAdmissionPolicy"),

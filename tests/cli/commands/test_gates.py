@@ -41,11 +41,11 @@ def test_api_that_is_off_is_reported_with_the_options_that_turn_it_on() -> None:
 
 def test_configuration_file_sets_gates_and_apis() -> None:
     Path(".crdkit.yaml").write_text(
-        "feature-gates: [MutatingAdmissionPolicy=true, ContainerStopSignals=true]\nruntime-config: api/beta=true"
+        "feature-gates: [MutatingAdmissionPolicy=true, PodLogsQuerySplitStreams=true]\nruntime-config: api/beta=true"
     )
     result = validate()
     assert result.exit_code == 0
-    assert "does not validate their fields: ContainerStopSignals" in result.output
+    assert "does not validate their fields: PodLogsQuerySplitStreams" in result.output
 
 
 def test_no_gate_applies_to_lint_and_diff(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -120,11 +120,11 @@ def test_pending_requests_do_not_fail_the_stop(plane: ControlPlane) -> None:
 
 def test_unsupported_flags_and_start_up_errors_are_reported(plane: ControlPlane) -> None:
     plane.start_etcd()
-    flags = "--foo=true", "--feature-gates=ContainerStopSignals=true", "--runtime-config=foo/v1"
+    flags = "--foo=true", "--feature-gates=PodLogsQuerySplitStreams=true", "--runtime-config=foo/v1"
     assert plane.start_apiserver(*flags).wait(TIMEOUT) == 2
     flag, gate, error = plane.messages().splitlines()
     assert flag == "crdkit envtest: kube-apiserver: ignoring unsupported flag --foo=true"
-    assert gate.endswith("does not validate their fields: ContainerStopSignals")
+    assert gate.endswith("does not validate their fields: PodLogsQuerySplitStreams")
     assert "foo/v1 has not been registered" in error
 
 

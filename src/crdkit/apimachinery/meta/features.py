@@ -246,6 +246,8 @@ class Feature(enum.Enum):
     DRIVER_CASE_WARNING = "1.35", "A ResourceSlice whose driver has capital letters causes a warning."
     SLICE_POOL_SELECTOR = "1.37", "ResourceSlices can be selected by spec.pool.name."
     STRICT_DEVICE_VALUES = "1.38", "Capacities, counters, names, versions and node selectors have more checks."
+    CLAIM_STATUS_RESETS_METADATA = "1.38", "Writers of a ResourceClaim's /status do not own metadata fields."
+    SLICE_UPDATE_SEES_DROPPED_FIELDS = "1.38", "A field that is dropped still increments a ResourceSlice's generation."
     TAINT_SELECTOR_ALL = "1.38", "A DeviceTaintRule selects all devices with all, and an empty selector warns."
 
     # Server-side apply

@@ -40,6 +40,8 @@ cases:
   - {do: "PATCH /apis/rbac.authorization.k8s.io/v1/clusterrolebindings/x-${ID}", type: *merge, body: {roleRef: {name: edit}}}
   - {do: POST /apis/storage.k8s.io/v1/csidrivers, body: {metadata: *meta}, show: none}
   - {do: "PATCH /apis/storage.k8s.io/v1/csidrivers/x-${ID}", type: *merge, body: {spec: {attachRequired: false, volumeLifecycleModes: [Ephemeral]}}}
+  - {do: POST /apis/node.k8s.io/v1/runtimeclasses, body: {metadata: *meta, handler: a}, show: none}
+  - {do: "PATCH /apis/node.k8s.io/v1/runtimeclasses/x-${ID}", type: *merge, body: {handler: a.b}}
   - {do: POST /apis/storage.k8s.io/v1/namespaces/default/csistoragecapacities, body: {metadata: *meta}}
 - name: node
   steps:
@@ -49,6 +51,24 @@ cases:
   - {do: &node "PATCH /api/v1/nodes/x-${ID}", type: *merge, body: {spec: {podCIDR: null, podCIDRs: null, providerID: b}}}
   - {do: *node, type: *merge, body: {spec: {podPreemptionPolicy: {disableResizePreemption: [a, a, not valid]}}}}
   - {do: "DELETE /api/v1/nodes/x-${ID}", show: none}
+- name: trust-bundle-generation
+  steps:
+  - do: POST /apis/certificates.k8s.io/v1/clustertrustbundles
+    body:
+      metadata: *meta
+      spec:
+        trustBundle: |
+          -----BEGIN CERTIFICATE-----
+          MIIBLjCB4aADAgECAhQ25w3sTHejVdqBUb7p5FlheEX3DTAFBgMrZXAwDDEKMAgG
+          A1UEAwwBYTAgFw0yNzAxMDQxMzU5NTZaGA8yMTI2MTIxMTEzNTk1NlowDDEKMAgG
+          A1UEAwwBYTAqMAUGAytlcAMhANN5QEUaTlVFYGmMsGMHxBkLouhGZTyL0xddyfK5
+          zS1Yo1MwUTAdBgNVHQ4EFgQU6UwDAaPZ6QW8ElGZeKDwSJksNTcwHwYDVR0jBBgw
+          FoAU6UwDAaPZ6QW8ElGZeKDwSJksNTcwDwYDVR0TAQH/BAUwAwEB/zAFBgMrZXAD
+          QQB1T1ouSH0iAafs6mwpnHsGEee9tKxIJWL2qbBRHXJz4nF+jldrnJzCKqwUwpsO
+          7TFgWcai3BfIpDY/VyPX+p0P
+          -----END CERTIFICATE-----
+    show: [metadata.generation]
+  - {do: "PATCH /apis/certificates.k8s.io/v1/clustertrustbundles/x-${ID}", type: *merge, body: {spec: {signerName: example.com/a}}}
 - name: conditions
   steps:
   - {do: POST /apis/policy/v1/namespaces/default/poddisruptionbudgets, body: {metadata: *meta}, show: none}
@@ -100,6 +120,15 @@ cases:
           allowMultipleAllocations: true
           capacity: {a: {value: 1Gi, requestPolicy: {default: 1Ki, validValues: [1Ki, 1024]}}}
   - {do: *slice, body: {metadata: *meta, spec: {<<: *pool, allNodes: true, sharedCounters: [{name: a, counters: {a: {value: -1}}}]}}}
+- name: device-slice-generation
+  steps:
+  - {do: POST /apis/resource.k8s.io/v1/resourceslices, body: {metadata: *meta, spec: {<<: *pool, allNodes: true}}, show: none}
+  - {do: "PATCH /apis/resource.k8s.io/v1/resourceslices/x-${ID}", type: *merge, body: {spec: {partitionTypeAttribute: a}}}
+- name: device-claim-status-owns-no-metadata
+  managedFields: true
+  steps:
+  - {do: "POST /apis/resource.k8s.io/v1/namespaces/default/resourceclaims?fieldManager=a", body: {metadata: *meta}, show: none}
+  - {do: "PATCH /apis/resource.k8s.io/v1/namespaces/default/resourceclaims/x-${ID}/status?fieldManager=b", type: *merge, body: {metadata: {labels: {a: b}}}}
 - name: device-claims
   steps:
   - do: POST /apis/resource.k8s.io/v1/namespaces/default/resourceclaims?dryRun=All

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta import errors
@@ -27,6 +28,8 @@ from crdkit.apiserver.resources.builtin.rules import (
     repeated,
     since,
 )
+
+_IMMUTABLE: Final = "field is immutable"
 
 
 class _DeclaredError(FieldError):
@@ -58,7 +61,7 @@ def declared_required(*checks: Check, detail: str = "") -> Always:
 
 
 def declared_immutable(
-    found: Iterable[FieldError], kube: KubeVersion, detail: str = "field is immutable"
+    found: Iterable[FieldError], kube: KubeVersion, detail: str = _IMMUTABLE
 ) -> Iterable[FieldError]:
     """Return the errors for changed fields that are declared as immutable. These show null instead of the new value."""
     if not kube.has(Feature.DECLARATIVE_ERRORS):
@@ -76,7 +79,7 @@ def as_promoted(found: Iterable[FieldError], kube: KubeVersion) -> Iterable[Fiel
 def _in_standard_wording(error: FieldError) -> FieldError:
     if error.kind is ErrorKind.REQUIRED:
         return replace(error, detail="")
-    return replace(error, value=None) if error.detail == "field is immutable" else error
+    return replace(error, value=None) if error.detail == _IMMUTABLE else error
 
 
 def promoted(check: Check) -> Check:
@@ -113,9 +116,22 @@ def in_reported_order(found: list[FieldError], kube: KubeVersion) -> list[FieldE
     """Return an object's errors without repeats, and with those of declarative validation at the end."""
     if not kube.has(Feature.DECLARATIVE_ERRORS):
         return found
-    reported = (_with_declared_metadata(error, kube) for error in found)
+    reported = [_with_declared_metadata(error, kube) for error in found]
+    if kube.has(Feature.MORE_DECLARATIVE_ERRORS):
+        reported = _without_skipped_checks(reported)
     distinct = {error.text(kube): error for error in reported}
     return sorted(distinct.values(), key=lambda error: isinstance(error, _DeclaredError))
+
+
+def _without_skipped_checks(found: list[FieldError]) -> list[FieldError]:
+    """Leave out the errors about the value of a changed immutable field, at which declarative validation stops."""
+    changed = {error.path for error in found if error.detail == _IMMUTABLE}
+
+    def is_skipped(error: FieldError) -> bool:
+        is_about_value = error.kind is not ErrorKind.REQUIRED and error.detail != _IMMUTABLE
+        return isinstance(error, _DeclaredError) and is_about_value and error.path in changed
+
+    return [error for error in found if not is_skipped(error)]
 
 
 def _with_declared_metadata(error: FieldError, kube: KubeVersion) -> FieldError:

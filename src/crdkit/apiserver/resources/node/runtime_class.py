@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, LABELS
-from crdkit.apiserver.resources.builtin.declarative import declared_immutable
+from crdkit.apiserver.resources.builtin.declarative import declared_immutable, promoted
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import deprecated_labels
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import Scope, not_empty, repeated, reported_as, since, struct
@@ -33,7 +33,7 @@ def _validate_tolerations(tolerations: list[JsonObject], path: FieldPath, scope:
 
 
 _FIELDS: Final = struct(
-    handler=since(Feature.RUNTIME_HANDLER_REQUIRED, not_empty(DNS_LABEL), before=DNS_LABEL),
+    handler=since(Feature.RUNTIME_HANDLER_REQUIRED, promoted(not_empty(DNS_LABEL)), before=DNS_LABEL),
     overhead=struct(podFixed=reported_as("", validate_overhead)),
     scheduling=struct(nodeSelector=LABELS, tolerations=_validate_tolerations),
 )

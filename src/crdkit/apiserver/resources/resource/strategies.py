@@ -198,11 +198,14 @@ class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
 
     @override
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
-        return {"status": _ClaimStatusStrategy(self)}
+        status = _ClaimStatusStrategy(self)
+        if self.kube.has(Feature.CLAIM_STATUS_RESETS_METADATA):
+            status.reset_fields += ("metadata",)
+        return {"status": status}
 
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        reset_metadata(new, old)  # The writer still owns the metadata that it sent.
+        reset_metadata(new, old)  # In older releases, the writer still owns the metadata that it sent.
         released = claims.allocated_devices(old["status"]) - claims.allocated_devices(new["status"])
         if kept := [device for device in new["status"].pop("devices", ()) if claims.device_id(device) not in released]:
             new["status"]["devices"] = kept
@@ -246,6 +249,12 @@ class ResourceSliceStrategy(_ResourceStrategy):
         for device in obj["spec"].get("devices") or ():
             for taint in device.get("basic", device).get("taints", ()):
                 taint.setdefault("timeAdded", time.now())
+
+    @override
+    def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old and self.kube.has(Feature.SLICE_UPDATE_SEES_DROPPED_FIELDS) and self.changes_generation(new, old):
+            new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
+        super().prepare(ctx, new, old)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

@@ -19,6 +19,7 @@
     startupProbe: {tcpSocket: {port: 1}, terminationGracePeriodSeconds: 1}
     lifecycle: {postStart: {exec: {command: [a]}}, preStop: {sleep: {seconds: 3}}, stopSignal: SIGINT}
   terminationGracePeriodSeconds: 5
+  os: {name: linux}
 - container:
     resources:
       limits: {cpu: 1, memory: 1Gi, example.com/gpu: 1, hugepages-2Mi: 4Mi}

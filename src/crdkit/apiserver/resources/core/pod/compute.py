@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 from crdkit.apimachinery.meta.features import Feature
@@ -71,9 +72,13 @@ def pod_requests(spec: JsonObject) -> ResourceList:
     return total
 
 
-def pod_limits(spec: JsonObject) -> ResourceList:
-    """Return a pod's total resource limits. ``spec.overhead`` is added only to resources that have a limit."""
-    total: ResourceList = container_total(spec, "limits") | spec.get("resources", {}).get("limits", {})
+def pod_limits(spec: JsonObject, omitted: Collection[str] = ()) -> ResourceList:
+    """Return a pod's total resource limits, without counting its containers' limits of the ``omitted`` resources.
+
+    ``spec.overhead`` is added only to resources that have a limit.
+    """
+    total = {name: value for name, value in container_total(spec, "limits").items() if name not in omitted}
+    total |= spec.get("resources", {}).get("limits", {})
     overhead = spec.get("overhead", {})
     add_lists(total, {name: overhead[name] for name in overhead if quantity(total.get(name, "0")).number})
     return total

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
@@ -35,11 +36,11 @@ def charge(
     tracked = sorted(key for key in hard if consumer_of(key) == resource)
     if not tracked or not in_scope(quota, resource, new, kube):
         return None
-    before = usage_of(resource, old) if old and in_scope(quota, resource, old, kube) else {}
-    after = usage_of(resource, new)
+    before = usage_of(resource, old, kube) if old and in_scope(quota, resource, old, kube) else {}
+    after = usage_of(resource, new, kube)
     if after == before:
         return None
-    if resource == "pods" and (missing := "; ".join(_unspecified_resources(new["spec"], tracked))):
+    if resource == "pods" and (missing := "; ".join(_unspecified_resources(new["spec"], tracked, kube))):
         raise QuotaError(f"failed quota: {name}: must specify {missing}")
     if tracked - used.keys():
         raise QuotaError(f"status unknown for quota: {name}, resources: {','.join(tracked)}")
@@ -59,19 +60,22 @@ def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject,
     Only keys that are already in ``used`` are updated. ``resource`` is the object's resource, such as ``pods``.
     """
     if in_scope(quota, resource, obj, kube):
-        add_lists(used, {name: value for name, value in usage_of(resource, obj).items() if name in used})
+        add_lists(used, {name: value for name, value in usage_of(resource, obj, kube).items() if name in used})
 
 
-def _unspecified_resources(spec: JsonObject, tracked: list[str]) -> Iterator[str]:
+def _unspecified_resources(spec: JsonObject, tracked: list[str], kube: KubeVersion) -> Iterator[str]:
     """Find the containers of a pod that omit a CPU or memory value which a ResourceQuota requires them to set.
 
     ``tracked`` lists the quota's keys, such as ``limits.cpu``. Yields phrases for the error message, such as
-    ``limits.cpu for: app,proxy``. A pod that sets ``spec.resources`` is exempt.
+    ``limits.cpu for: app,proxy``. A pod that sets ``spec.resources`` is exempt, from 1.38 only for what it sets there.
     """
-    if spec.get("resources"):
+    pod_level = spec.get("resources", {})
+    if pod_level and not kube.has(Feature.QUOTA_CHECKS_POD_LEVEL):
         return
     for key in sorted(CPU_AND_MEMORY_QUOTAS.intersection(tracked)):
         section, _, name = key.rpartition(".")
+        if name in pod_level.get(section or "requests", ()):
+            continue
         missing = sorted(
             container["name"]
             for container in (*spec["containers"], *spec.get("initContainers", ()))

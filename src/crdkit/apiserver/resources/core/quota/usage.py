@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
     COMPUTE_RESOURCES,
     HUGE_PAGES,
@@ -17,7 +18,7 @@ from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
     max_lists,
     milli_value,
 )
-from crdkit.apiserver.resources.core.pod.compute import pod_limits, pod_requests
+from crdkit.apiserver.resources.core.pod.compute import pod_limits, pod_requests, unlimited_resources
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 
@@ -45,18 +46,21 @@ def consumer_of(name: str) -> str | None:
     return "pods" if is_compute else None
 
 
-def usage_of(resource: str, obj: JsonObject) -> ResourceList:
+def usage_of(resource: str, obj: JsonObject, kube: KubeVersion) -> ResourceList:
     """Return what an object counts against a ResourceQuota, such as ``{"count/pods": "1", "requests.cpu": "100m"}``."""
     count = {f"count/{resource}": "1"}
     if resource in _COUNTED_BY_PLURAL:
         count[resource] = "1"
+    if resource == "pods":
+        return count | _pod_usage(obj, kube)
     return count | _USAGE[resource](obj) if resource in _USAGE else count
 
 
-def _pod_usage(pod: JsonObject) -> ResourceList:
+def _pod_usage(pod: JsonObject, kube: KubeVersion) -> ResourceList:
     if is_finished(pod):
         return {}
-    usage = {f"limits.{name}": value for name, value in pod_limits(pod["spec"]).items() if name in COMPUTE_RESOURCES}
+    limits = pod_limits(pod["spec"], omitted=unlimited_resources(pod["spec"], kube))
+    usage = {f"limits.{name}": value for name, value in limits.items() if name in COMPUTE_RESOURCES}
     for name, value in pod_requests(pod["spec"]).items():
         usage[f"requests.{name}"] = value
         if "/" not in name:
@@ -98,7 +102,6 @@ def _device_usage(claim: JsonObject) -> ResourceList:
 
 
 _USAGE: Final[Mapping[str, Callable[[JsonObject], ResourceList]]] = {
-    "pods": _pod_usage,
     "services": _service_usage,
     "persistentvolumeclaims": _claim_usage,
     _RESOURCE_CLAIMS: _device_usage,

@@ -151,7 +151,7 @@ def changes_size_limit(volume: JsonObject, old: JsonObject) -> bool:
     after = volume.get("emptyDir", {}).get("sizeLimit")
     before = old.get("emptyDir", {}).get("sizeLimit")
     if after is None or before is None:
-        return after != before
+        return after is not before
     return quantity(after).compare(quantity(before)) != 0
 
 

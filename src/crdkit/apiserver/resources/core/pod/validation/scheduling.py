@@ -19,6 +19,7 @@ from crdkit.apiserver.resources.builtin.checks import (
     between,
     one_of,
 )
+from crdkit.apiserver.resources.builtin.declarative import promoted
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_PREFERENCE, NODE_SELECTOR
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.rules import (
@@ -156,5 +157,5 @@ SCHEDULING_GATES: Final = all_of(each(struct(name=reported_as("", QUALIFIED_NAME
 PREEMPTION_POLICY: Final = not_empty(one_of("PreemptLowerPriority", "Never"))
 TAINT_EFFECT: Final = one_of("NoSchedule", "PreferNoSchedule", "NoExecute")
 TOLERATIONS: Final = each(
-    struct(_validate_operator, _validate_toleration_seconds, key=QUALIFIED_NAME, effect=TAINT_EFFECT)
+    struct(_validate_operator, _validate_toleration_seconds, key=promoted(QUALIFIED_NAME), effect=TAINT_EFFECT)
 )
