@@ -248,6 +248,8 @@ class Feature(enum.Enum):
     STRICT_DEVICE_VALUES = "1.38", "Capacities, counters, names, versions and node selectors have more checks."
     CLAIM_STATUS_RESETS_METADATA = "1.38", "Writers of a ResourceClaim's /status do not own metadata fields."
     SLICE_UPDATE_SEES_DROPPED_FIELDS = "1.38", "A field that is dropped still increments a ResourceSlice's generation."
+    EMPTY_COUNTER_SETS_ARE_SET = "1.38", "A ResourceSlice with devices cannot have even an empty list of counters."
+    TAINT_EFFECT_RESETS_TIME = "1.38", "Changing the effect of a DeviceTaintRule updates its timeAdded."
     TAINT_SELECTOR_ALL = "1.38", "A DeviceTaintRule selects all devices with all, and an empty selector warns."
 
     # Server-side apply

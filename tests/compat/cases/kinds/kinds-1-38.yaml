@@ -124,6 +124,13 @@ cases:
   steps:
   - {do: POST /apis/resource.k8s.io/v1/resourceslices, body: {metadata: *meta, spec: {<<: *pool, allNodes: true}}, show: none}
   - {do: "PATCH /apis/resource.k8s.io/v1/resourceslices/x-${ID}", type: *merge, body: {spec: {partitionTypeAttribute: a}}}
+- name: device-slice-with-no-counters
+  steps:
+  - {do: *slice, body: {metadata: *meta, spec: {<<: *pool, allNodes: true, devices: [{name: a}], sharedCounters: []}}}
+- name: device-taint-time
+  steps:
+  - {do: POST /apis/resource.k8s.io/v1/devicetaintrules, body: {metadata: *meta, spec: {taint: {key: a, effect: None, timeAdded: "1999-01-01T00:00:00Z"}}}, show: [spec]}
+  - {do: "PATCH /apis/resource.k8s.io/v1/devicetaintrules/x-${ID}", type: *merge, body: {spec: {taint: {effect: NoSchedule}}}, show: [spec]}
 - name: device-claim-status-owns-no-metadata
   managedFields: true
   steps:

@@ -136,6 +136,13 @@ class DeviceTaintRuleStrategy(_ResourceStrategy):
         obj["spec"]["taint"].setdefault("timeAdded", time.now())
 
     @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        taint, stored = new["spec"]["taint"], old["spec"]["taint"]
+        is_stale = taint["effect"] != stored["effect"] and taint["timeAdded"] == stored.get("timeAdded")
+        if is_stale and self.kube.has(Feature.TAINT_EFFECT_RESETS_TIME):
+            taint["timeAdded"] = time.now()
+
+    @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return validate_conditions(new["status"].get("conditions", []), STATUS / "conditions", self.scope)
 
@@ -255,6 +262,13 @@ class ResourceSliceStrategy(_ResourceStrategy):
         if old and self.kube.has(Feature.SLICE_UPDATE_SEES_DROPPED_FIELDS) and self.changes_generation(new, old):
             new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
         super().prepare(ctx, new, old)
+
+    @override
+    def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        sent = (ctx.request.sent_values or {}).get(SPEC / "sharedCounters")
+        if sent == [] and self.kube.has(Feature.EMPTY_COUNTER_SETS_ARE_SET):
+            new = new | {"spec": {"sharedCounters": []} | new["spec"]}
+        return super().validate(ctx, new, old)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
