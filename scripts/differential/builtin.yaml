@@ -9,7 +9,7 @@ values:
   meta.v1.Time: ["1999-01-01T00:00:00Z", "1999-06-01T02:00:00+02:00"]
   meta.v1.MicroTime: ["1999-01-01T00:00:00.000001Z"]
   runtime.RawExtension: [{}, {a: 1}]
-keys: [app, cpu, memory, storage, example.com/gpu, hugepages-2Mi, not valid]
+keys: [app, cpu, memory, storage, example.com/gpu, hugepages-2Mi, not valid, scheduling.k8s.io/workload-name]
 # Strings by the first pattern that matches the name of the field.
 strings:
   operator: [In, NotIn, Exists, DoesNotExist]
@@ -25,6 +25,8 @@ strings:
 objects:
   v1 Pod: {spec: &pod {containers: [{name: app, image: "app:1", ports: [{containerPort: 80}], resources: {}}], volumes: [{name: app, emptyDir: {}}]}, status: {}}
   v1 Pod bound: {spec: {nodeName: a, securityContext: {}, affinity: {}, initContainers: [{name: web, image: web}], containers: [{name: app, image: app, securityContext: {}, resources: {limits: {cpu: "1"}}, readinessProbe: {tcpSocket: {port: 80}}}]}, status: {}}
+  v1 Pod probed: {spec: {os: {name: linux}, resources: {limits: {cpu: "2"}}, initContainers: [{name: web, image: web, resources: {limits: {cpu: "1"}}}], containers: [{name: app, image: app, lifecycle: {stopSignal: SIGINT}, livenessProbe: {httpGet: {port: 80}}, startupProbe: {grpc: {port: 80}}}]}, status: {}}
+  v1 Pod volumes: {spec: {automountServiceAccountToken: false, containers: [{name: app, image: app}], volumes: [{name: app, emptyDir: {medium: Memory, sizeLimit: 2Gi}}, {name: web, projected: {sources: [{configMap: {name: app, items: [{key: app, path: app}]}}]}}]}, status: {}}
   v1 PodTemplate: {template: &template {metadata: {labels: {app: app}}, spec: *pod}}
   v1 ReplicationController: {spec: {template: *template}, status: {}}
   v1 Service: {spec: {selector: {app: app}, ports: [{name: web, port: 80}]}, status: {}}
