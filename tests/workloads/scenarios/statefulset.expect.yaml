@@ -263,3 +263,27 @@ parallel-update:
   - Pod db-0 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready
   - Pod db-1 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready
   - Pod db-2 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready
+
+recreate:
+  three pods are ready, without a condition:
+  - StatefulSet db availableReplicas=3 currentReplicas=3 readyReplicas=3 replicas=3 updatedReplicas=3
+  - Pod db-0 owner=StatefulSet/db image=app:1 node=crdkit phase=Running ready
+  - Pod db-1 owner=StatefulSet/db image=app:1 node=crdkit phase=Running ready
+  - Pod db-2 owner=StatefulSet/db image=app:1 node=crdkit phase=Running ready
+  an old pod holds back the new ones:
+  - StatefulSet db replicas=1 Progressing=True/RecreateInProgress revisionsDiffer
+  - Pod db-1 owner=StatefulSet/db image=app:1 node=crdkit phase=Failed exitCode=137 deleting kept
+  the first new pod waits:
+  - StatefulSet db replicas=1 updatedReplicas=1 Progressing=True/RecreateInProgress revisionsDiffer
+  - Pod db-0 owner=StatefulSet/db image=app:2 node=crdkit phase=Pending waiting=ContainerCreating
+  a corrected template replaces the stuck pod:
+  - StatefulSet db availableReplicas=3 currentReplicas=3 readyReplicas=3 replicas=3 updatedReplicas=3 Progressing=False/RecreateCompleted
+  - Pod db-0 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready
+  - Pod db-1 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready
+  - Pod db-2 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready
+  scaling leaves the condition alone:
+  - StatefulSet db availableReplicas=4 currentReplicas=4 readyReplicas=4 replicas=4 updatedReplicas=4 Progressing=False/RecreateCompleted
+  - Pod db-0 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready kept
+  - Pod db-1 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready kept
+  - Pod db-2 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready kept
+  - Pod db-3 owner=StatefulSet/db image=app:3 node=crdkit phase=Running ready
