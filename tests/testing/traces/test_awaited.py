@@ -67,6 +67,17 @@ def test_loop_does_not_push_out_the_edit_and_the_rejection_before_it(trace: Sect
     ]
 
 
+def test_rejections_are_counted_together_only_if_they_have_the_same_fields(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    for time, path in enumerate(("status.phase", "status.phase", "status.url")):
+        trace.request(time / 10, "update", 409, "operator", attempted=[{"path": path, "new": 1}])
+    trace.poll(1, 5)
+    assert details(trace)[1:3] == [
+        "rejected with 409: status.phase = 1 (update by operator, 2 times)",
+        "rejected with 409: status.url = 1 (update by operator)",
+    ]
+
+
 def test_writes_that_change_nothing_are_counted_and_are_writes(trace: SectionBuilder) -> None:
     trace.write(0, {})
     for time in (2, 3):
@@ -101,7 +112,7 @@ def test_change_between_two_watches(trace: SectionBuilder) -> None:
     trace.write(0.5, {})
     trace.poll(1, 5)
     assert details(trace)[-1].endswith(
-        "the last change; operator began to watch earlier, operator began to watch afterwards."
+        "the last change; operator began to watch earlier, operator began to watch afterwards (1 had ended before the change)."
     )
 
 

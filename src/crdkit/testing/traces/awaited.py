@@ -187,7 +187,8 @@ def _last_writes(period: Period, object_ids: Sequence[ObjectId], count: int) -> 
 
 def _outcome(request: Request) -> Hashable:
     message = without_values(request.message, request.name)
-    return program_of(request), action_of(request), request.code, request.dry_run, request.fault, message
+    paths = tuple(field.path for field in fields.attempted_fields(request))
+    return program_of(request), action_of(request), request.code, request.dry_run, request.fault, message, paths
 
 
 def _likeness(change: Change, index: Index) -> Hashable:
@@ -335,7 +336,9 @@ def _describe_delivery(change: Change, index: Index, noun: str) -> str:
     watches = [watch for watch in watches if not (watch.name and watch.time > change.time)]
     nearest = sorted(watches, key=lambda watch: abs(watch.time - change.time))
     others = listed(_describe_watch(watch, change) for watch in nearest)
-    return f"No watch received {noun}{f'; {others}' if others else ''}."
+    if ended := sum(line.ended and line.time < change.time for line in deliveries):
+        others += f" ({ended} had ended before the change)"
+    return f"No watch received {noun}{f'; {others.lstrip()}' if others else ''}."
 
 
 def _watcher(line: Line) -> str:
