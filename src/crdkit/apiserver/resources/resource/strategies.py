@@ -28,7 +28,7 @@ from crdkit.apiserver.resources.builtin.declarative import declared, declared_im
 from crdkit.apiserver.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import is_extended
 from crdkit.apiserver.resources.builtin.fields import items, string_field
-from crdkit.apiserver.resources.builtin.rules import all_of, struct
+from crdkit.apiserver.resources.builtin.rules import Scope, all_of, struct
 from crdkit.apiserver.resources.builtin.strategy import (
     BuiltinStrategy,
     MetadataRules,
@@ -60,7 +60,20 @@ _CLASS_SPEC: Final = struct(
     extendedResourceName=_EXTENDED_NAME,
 )
 _TEMPLATE_SPEC: Final = struct(metadata=TEMPLATE_METADATA, spec=claims.validate_spec)
-_TAINT_RULE_SPEC: Final = struct(deviceSelector=struct(driver=DRIVER, pool=POOL, device=DNS_LABEL), taint=TAINT)
+
+
+def _validate_all_devices(selector: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if "all" not in selector:
+        return
+    for name in ("driver", "pool", "device"):
+        if name in selector:
+            yield errors.forbidden(path / name, "may not be set when all is set")
+    if not selector["all"]:
+        yield errors.invalid(path / "all", selector["all"], "must not be equal to false")
+
+
+_TAINT_SELECTOR: Final = struct(declared(_validate_all_devices), driver=DRIVER, pool=POOL, device=DNS_LABEL)
+_TAINT_RULE_SPEC: Final = struct(deviceSelector=_TAINT_SELECTOR, taint=TAINT)
 
 
 class _ResourceStrategy(BuiltinStrategy):
@@ -123,8 +136,24 @@ class DeviceTaintRuleStrategy(_ResourceStrategy):
         obj["spec"]["taint"].setdefault("timeAdded", time.now())
 
     @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        taint, stored = new["spec"]["taint"], old["spec"]["taint"]
+        is_stale = taint["effect"] != stored["effect"] and taint["timeAdded"] == stored.get("timeAdded")
+        if is_stale and self.kube.has(Feature.TAINT_EFFECT_RESETS_TIME):
+            taint["timeAdded"] = time.now()
+
+    @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return validate_conditions(new["status"].get("conditions", []), STATUS / "conditions", self.scope)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        if new["spec"].get("deviceSelector") == {} and self.kube.has(Feature.TAINT_SELECTOR_ALL):
+            detail = (
+                "an empty selector matches every device from every driver in the cluster; "
+                "set `all: true` to make this explicit and silence this warning"
+            )
+            yield errors.field_warning(SPEC / "deviceSelector", detail)
 
 
 class ResourceClaimTemplateStrategy(_ResourceStrategy):
@@ -176,11 +205,14 @@ class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
 
     @override
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
-        return {"status": _ClaimStatusStrategy(self)}
+        status = _ClaimStatusStrategy(self)
+        if self.kube.has(Feature.CLAIM_STATUS_RESETS_METADATA):
+            status.reset_fields += ("metadata",)
+        return {"status": status}
 
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        reset_metadata(new, old)  # The writer still owns the metadata that it sent.
+        reset_metadata(new, old)  # In older releases, the writer still owns the metadata that it sent.
         released = claims.allocated_devices(old["status"]) - claims.allocated_devices(new["status"])
         if kept := [device for device in new["status"].pop("devices", ()) if claims.device_id(device) not in released]:
             new["status"]["devices"] = kept
@@ -224,6 +256,19 @@ class ResourceSliceStrategy(_ResourceStrategy):
         for device in obj["spec"].get("devices") or ():
             for taint in device.get("basic", device).get("taints", ()):
                 taint.setdefault("timeAdded", time.now())
+
+    @override
+    def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old and self.kube.has(Feature.SLICE_UPDATE_SEES_DROPPED_FIELDS) and self.changes_generation(new, old):
+            new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
+        super().prepare(ctx, new, old)
+
+    @override
+    def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        sent = (ctx.request.sent_values or {}).get(SPEC / "sharedCounters")
+        if sent == [] and self.kube.has(Feature.EMPTY_COUNTER_SETS_ARE_SET):
+            new = new | {"spec": {"sharedCounters": []} | new["spec"]}
+        return super().validate(ctx, new, old)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

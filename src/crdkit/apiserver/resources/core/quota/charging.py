@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
@@ -37,9 +38,9 @@ class Consumer(NamedTuple):
         """Look up the objects on which the usage of ``obj`` depends. Call this on the event loop."""
         return cls(obj, extended_usage(cache, obj, kube) if resource == RESOURCE_CLAIMS else {})
 
-    def usage(self, resource: str) -> ResourceList:
+    def usage(self, resource: str, kube: KubeVersion) -> ResourceList:
         """Return all that the object counts against a ResourceQuota."""
-        return usage_of(resource, self.obj) | self.extended
+        return usage_of(resource, self.obj, kube) | self.extended
 
 
 def charge(
@@ -54,11 +55,11 @@ def charge(
     tracked = sorted(key for key in hard if consumer_of(key) == resource or key in new.extended)
     if not tracked or not in_scope(quota, resource, new.obj, kube):
         return None
-    before = old.usage(resource) if old and in_scope(quota, resource, old.obj, kube) else {}
-    after = new.usage(resource)
+    before = old.usage(resource, kube) if old and in_scope(quota, resource, old.obj, kube) else {}
+    after = new.usage(resource, kube)
     if after == before:
         return None
-    if resource == "pods" and (missing := "; ".join(_unspecified_resources(new.obj["spec"], tracked))):
+    if resource == "pods" and (missing := "; ".join(_unspecified_resources(new.obj["spec"], tracked, kube))):
         raise QuotaError(f"failed quota: {name}: must specify {missing}")
     if tracked - used.keys():
         raise QuotaError(f"status unknown for quota: {name}, resources: {','.join(tracked)}")
@@ -78,19 +79,22 @@ def count(used: ResourceList, quota: JsonObject, resource: str, consumer: Consum
     Only keys that are already in ``used`` are updated. ``resource`` is the object's resource, such as ``pods``.
     """
     if in_scope(quota, resource, consumer.obj, kube):
-        add_lists(used, {name: value for name, value in consumer.usage(resource).items() if name in used})
+        add_lists(used, {name: value for name, value in consumer.usage(resource, kube).items() if name in used})
 
 
-def _unspecified_resources(spec: JsonObject, tracked: list[str]) -> Iterator[str]:
+def _unspecified_resources(spec: JsonObject, tracked: list[str], kube: KubeVersion) -> Iterator[str]:
     """Find the containers of a pod that omit a CPU or memory value which a ResourceQuota requires them to set.
 
     ``tracked`` lists the quota's keys, such as ``limits.cpu``. Yields phrases for the error message, such as
-    ``limits.cpu for: app,proxy``. A pod that sets ``spec.resources`` is exempt.
+    ``limits.cpu for: app,proxy``. A pod that sets ``spec.resources`` is exempt, from 1.38 only for what it sets there.
     """
-    if spec.get("resources"):
+    pod_level = spec.get("resources", {})
+    if pod_level and not kube.has(Feature.QUOTA_CHECKS_POD_LEVEL):
         return
     for key in sorted(CPU_AND_MEMORY_QUOTAS.intersection(tracked)):
         section, _, name = key.rpartition(".")
+        if name in pod_level.get(section or "requests", ()):
+            continue
         missing = sorted(
             container["name"]
             for container in (*spec["containers"], *spec.get("initContainers", ()))

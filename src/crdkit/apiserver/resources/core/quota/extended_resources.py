@@ -43,7 +43,7 @@ def extended_usage(cache: Cache, claim: JsonObject, kube: KubeVersion) -> Resour
             if name := json.decode(entry.value)["spec"].get("extendedResourceName"):
                 max_lists(usage, {f"requests.{name}": count})
     if pod := _requesting_pod(cache, claim):
-        subtract_lists(usage, usage_of("pods", pod))
+        subtract_lists(usage, usage_of("pods", pod, kube))
     return {key: count for key, count in usage.items() if milli_value(count) > 0}
 
 
