@@ -15,12 +15,14 @@ def main() -> int:
     parser.add_argument("--only", default="", help="replay only cases whose area/topic/name contains this string")
     options = parser.parse_args()
     status = 0
+    has_replayed = False
     for run in recorded.runs():
         if (options.area and run.area not in options.area.split(",")) or options.kube not in (None, run.kube):
             continue
         cases = {key for key in run.cases() if options.only in key}
         if not cases:
             continue
+        has_replayed = True
         skipped = set() if run.kubectl else cases & run.kubectl_cases()
         results = recorded.replay_with_retries(run, cases - skipped)
         print(
@@ -31,6 +33,8 @@ def main() -> int:
         for problem in recorded.unexpected(run, results):
             print(f"  {problem}")
             status = 1
+    if not has_replayed:
+        parser.error("no recorded case matches")
     return status
 
 

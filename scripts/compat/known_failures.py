@@ -19,7 +19,8 @@ class KnownFailure:
     depends_on_timing: bool = False
 
 
-_ALL_VERSIONS: Final = ("1.38", "1.37", "1.36", "1.35", "1.34", "1.33")
+_BEFORE_1_38: Final = ("1.37", "1.36", "1.35", "1.34", "1.33")
+_ALL_VERSIONS: Final = ("1.38", *_BEFORE_1_38)
 _JSON_WORDING: Final = (
     "The status code is the same, but crdkit does not copy the wording of these syntax errors of Go's JSON parser."
 )
@@ -31,7 +32,7 @@ KNOWN_FAILURES: Final = (
         depends_on_timing=True,
     ),
     KnownFailure(_ALL_VERSIONS, ("objects/paging/continue-bad",), _JSON_WORDING),
-    KnownFailure(_ALL_VERSIONS[1:], ("values/bodies/bom", "values/numbers/not-a-number-text"), _JSON_WORDING),
+    KnownFailure(_BEFORE_1_38, ("values/bodies/bom", "values/numbers/not-a-number-text"), _JSON_WORDING),
     KnownFailure(("1.38",), ("values/bodies/deep-nesting",), _JSON_WORDING),
     KnownFailure(
         ("1.33",),

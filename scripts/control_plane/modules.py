@@ -144,12 +144,13 @@ def _go(*arguments: str, directory: Path | None = None) -> str:
 
 
 def explain_go_error(message: str) -> str:
-    """Return an error message of the go command, with the remedy if it needs a newer version of Go."""
-    match = re.search(r"requires go >= (\d+\.\d+)", message)
-    if not match:
-        return message
-    remedy = f"Install it, or let Go download it: export GOTOOLCHAIN=go{match[1]}.N, where N is a patch release."
-    return f"{message}\nThis release of Kubernetes needs Go {match[1]} or newer. {remedy}"
+    """Return an error message of the go command, with the remedy if it needs a newer Go or cannot get the release."""
+    if match := re.search(r"requires go >= (\d+\.\d+[\d.]*)", message):
+        remedy = f"Install it, or let Go download it: export GOTOOLCHAIN=go{match[1]}"
+        return f"{message}\nThis release of Kubernetes needs Go {match[1]} or newer. {remedy}"
+    if match := re.search(rf"{re.escape(_MODULE)}@v(1\.\d+)\.0:", message):
+        return f"{message}\nIf only a candidate of this release is available, the version {match[1]} selects it."
+    return message
 
 
 def report(progress: str) -> None:

@@ -36,5 +36,10 @@ def test_alpha_and_beta_are_rejected(version: str) -> None:
 
 def test_error_of_an_old_go_says_how_to_choose_a_newer_one() -> None:
     message = "go: k8s.io/kubernetes@v1.38.0-rc.0 requires go >= 1.27.0 (running go 1.26.4; GOTOOLCHAIN=local)"
-    assert "GOTOOLCHAIN=go1.27." in modules.explain_go_error(message)
+    assert modules.explain_go_error(message).endswith("export GOTOOLCHAIN=go1.27.0")
     assert modules.explain_go_error("go: not found") == "go: not found"
+
+
+def test_error_for_a_missing_release_points_to_its_candidate() -> None:
+    message = "go: k8s.io/kubernetes@v1.38.0: reading the module: 404 Not Found"
+    assert modules.explain_go_error(message).endswith("the version 1.38 selects it.")

@@ -307,9 +307,10 @@ class Client:
         For the name ``web``, these are the Events about ``web``, its owners, and objects named like ``web-abc12``.
         """
         owners = [owner["uid"] for owner in obj["metadata"].get("ownerReferences", ())] if obj else []
+        listed = self._find("/api/v1/events") or {}
         events = [
             event
-            for event in self.list("events", namespace=None)
+            for event in listed.get("items", ())
             if f"{event['involvedObject'].get('name')}-".startswith(f"{name}-")
             or event["involvedObject"].get("uid") in owners
         ]

@@ -52,6 +52,13 @@ def test_timeout_and_then_a_test_are_preferred_to_an_operator(trace: SectionBuil
     assert waited_for(trace) == ["later", "timeout"]
 
 
+def test_last_failed_wait_is_shown_however_short(trace: SectionBuilder) -> None:
+    for time, name in enumerate("abc", start=1):
+        trace.add("wait", time * 3, name=name, seconds=2, failed=True)
+    trace.add("wait", 10, name="last", seconds=0.1, failed=True)
+    assert "last" in waited_for(trace)[-1]
+
+
 def test_long_watch_does_not_displace_a_short_wait(trace: SectionBuilder) -> None:
     trace.add("delivery", 60, name="configuration", ended=True, seconds=60)
     trace.poll(1, 3)

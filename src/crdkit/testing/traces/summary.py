@@ -116,7 +116,10 @@ def _longest(periods: Sequence[Period]) -> list[Period]:
     last_failure = max((period.end for period in periods if period.has_failed), default=0)
     later = [period for period in periods if period.has_failed or period.end > last_failure]
     candidates = [period for period in later if not period.is_by_service_account] or later
-    ordered = sorted(candidates, key=lambda period: (not period.has_failed, -period.seconds))
+    # A test may expect a wait to fail and go on, so the last failure comes first.
+    failed = sorted((period for period in candidates if period.has_failed), key=lambda period: -period.end)
+    remaining = sorted((period for period in candidates if not period.has_failed), key=lambda period: -period.seconds)
+    ordered = failed + remaining
     distinct = [same[0] for same in grouped(ordered, lambda period: period.target.object_id).values()]
     if not distinct:
         return []
