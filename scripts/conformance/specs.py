@@ -11,6 +11,7 @@ SIGS: Final = ("api-machinery", "apps", "architecture", "auth", "cli", "instrume
 CONFORMANCE: Final = rf"^\[sig-({'|'.join(SIGS)})\].*\[Conformance\]"
 _SUITE: Final = "Kubernetes e2e suite"
 PASSED: Final = "passed"
+_CRASHED: Final = "caused a traceback"
 
 
 class Summary(NamedTuple):
@@ -48,7 +49,7 @@ def outcome(log: str) -> str:
     The exit code cannot show that. It is 0 for a skipped spec, and ``crdkit run`` fails if a spec needs no program.
     """
     if "Traceback (most recent call last):" in log:
-        return "caused a traceback"
+        return _CRASHED
     if "[TIMEDOUT]" in log:
         return "timed out"
     if re.search(r"^(--- )?FAIL\b", log, re.MULTILINE):
@@ -67,7 +68,7 @@ def summarize(outcomes: Mapping[str, str], known_failures: Mapping[str, str]) ->
         reason = known_failures.get(title(name))
         if result == PASSED and reason:
             lines.append(f"Passed, although it is listed as failing: {name}")
-        elif reason:
+        elif reason and result != _CRASHED:
             lines.append(f"Known failure: {name}\n  {reason}")
         elif result != PASSED:
             lines.append(f"UNEXPECTED ({result}): {name}")

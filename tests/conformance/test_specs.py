@@ -79,3 +79,8 @@ def test_run_in_which_nothing_passes_is_not_successful(outcomes: dict[str, str])
 def test_known_failures_are_listed_by_title() -> None:
     assert KNOWN_FAILURES
     assert list(map(specs.title, KNOWN_FAILURES)) == list(KNOWN_FAILURES)
+
+
+def test_traceback_is_unexpected_even_in_a_known_failure() -> None:
+    outcomes = {WATCH: specs.outcome("Traceback (most recent call last):"), SLOW: specs.PASSED}
+    assert not specs.summarize(outcomes, {specs.title(WATCH): "It needs an image."}).is_successful

@@ -1,5 +1,6 @@
 """Takes the steps of each finding of ``crdkit versions test`` on a running server, where it must have its result."""
 
+import itertools
 from contextlib import closing
 
 import pytest
@@ -31,6 +32,7 @@ class Client:
         self._cluster = cluster
         self._example = example
         self._name = name
+        self._revisions = itertools.count()
 
     def take(self, step):
         """Take a step, and return the object in its last response. Raises `RequestFailed`."""
@@ -54,6 +56,12 @@ class Client:
             return self._write_status(step.version, edited, self._send("PUT", step.version, path, edited))
         assert step.action == "get"
         return read
+
+    def take_on_new_revision(self, step):
+        """Take a step after a change of the object, since a watch cache converts each revision only once."""
+        label = {"metadata": {"labels": {"revision": str(next(self._revisions))}}}
+        self._send("PATCH", "v1", f"/{self._name}", label, "application/merge-patch+json")
+        return self.take(step)
 
     def _named(self, obj, name):
         metadata = {key: value for key, value in obj["metadata"].items() if key in ("labels", "annotations")}
@@ -100,7 +108,7 @@ def check(finding, client, crd):
     if finding.rule == "order-varies":
         create, *others = finding.steps
         client.take(create)
-        results = (client.take(step) for _ in range(200) for step in others)
+        results = (client.take_on_new_revision(step) for _ in range(200) for step in others)
         assert any(result["spec"] != finding.example["spec"] for result in results)
         return
     if finding.rule not in (*FAILURES, *REJECTIONS):

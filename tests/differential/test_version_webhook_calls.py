@@ -10,6 +10,8 @@ from typing import Any
 
 import pytest
 
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.version import KubeVersion
 from scripts.differential.servers import RELEASE, Server
 from scripts.support.client import Client, Response
 from scripts.support.crds import CRDS, MERGE, build_crd
@@ -24,8 +26,9 @@ _numbers = itertools.count()
 class Kilns:
     """A CRD with a webhook that can be turned off, and two objects that are stored as v1."""
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Client, kube: KubeVersion) -> None:
         self.client = client
+        self.reads_cache = kube.has(Feature.OBJECTS_READ_FROM_CACHE)
         self.singular = f"kiln{next(_numbers)}"
         self.crd_path = f"{CRDS}/{self.singular}s.example.com"
         self.is_down = False
@@ -63,25 +66,31 @@ class Kilns:
 @pytest.fixture
 def kilns(server: Server) -> Iterator[Kilns]:
     with closing(server.connect()) as client:
-        kilns = Kilns(client)
+        kilns = Kilns(client, server.kube)
         with conversion_webhook(kilns.convert) as conversion:
             kilns.install(conversion)
             yield kilns
 
 
-def assert_fails_only_while_down(kilns: Kilns, method: str, suffix: str) -> None:
+@pytest.mark.parametrize("suffix", ["/a", ""])
+def test_deletes_call_the_webhook(kilns: Kilns, suffix: str) -> None:
     kilns.is_down = True
-    response = kilns.request(method, "v2", suffix)
+    response = kilns.request("DELETE", "v2", suffix)
     assert response.status == 500
-    assert "conversion webhook for example.com/v1" in response.body["message"]
+    source = "v2" if kilns.reads_cache else "v1"
+    assert f"conversion webhook for example.com/{source}" in response.body["message"]
     assert len(kilns.request("GET", "v1").body["items"]) == 2
     kilns.is_down = False
-    assert kilns.request(method, "v2", suffix).status == 200
+    assert kilns.request("DELETE", "v2", suffix).status == 200
 
 
-@pytest.mark.parametrize(("method", "suffix"), [("GET", "/a"), ("DELETE", "/a"), ("DELETE", "")])
-def test_gets_and_deletes_call_the_webhook(kilns: Kilns, method: str, suffix: str) -> None:
-    assert_fails_only_while_down(kilns, method, suffix)
+def test_gets_and_dry_runs_call_the_webhook_unless_they_read_the_cache(kilns: Kilns) -> None:
+    kilns.is_down = True
+    code = 200 if kilns.reads_cache else 500
+    assert kilns.request("GET", "v2", "/a").status == code
+    assert kilns.request("DELETE", "v2", "/a?dryRun=All").status == code
+    kilns.is_down = False
+    assert kilns.request("GET", "v2", "/a").status == 200
 
 
 def test_consistent_lists_succeed_while_the_webhook_is_down(kilns: Kilns, request: pytest.FixtureRequest) -> None:
@@ -101,13 +110,13 @@ def test_lists_and_watches_get_429_until_the_watch_cache_can_be_filled(kilns: Ki
         assert response.status == 429
         assert response.body["message"].startswith("storage is (re)initializing")
         assert int(response.headers["Retry-After"]) >= 1
+    assert kilns.request("GET", "v2", "/a").status == 500
     kilns.is_down = False
     kilns.wait_for_cache("v2")
 
 
 def test_reads_from_the_watch_cache_succeed_while_the_webhook_is_down(kilns: Kilns) -> None:
     kilns.is_down = True
-    assert kilns.request("GET", "v2", "/a").status == 500
     for revision in ("0", kilns.revision):
         assert kilns.request("GET", "v2", f"/a?resourceVersion={revision}").body["apiVersion"] == "example.com/v2"
         assert len(kilns.request("GET", "v2", f"?resourceVersion={revision}").body["items"]) == 2
@@ -124,13 +133,16 @@ def test_requests_in_the_stored_version_need_no_webhook(kilns: Kilns) -> None:
     assert len(kilns.request("DELETE", "v1").body["items"]) == 1
 
 
-def test_crd_with_objects_in_an_old_version_stays_until_the_webhook_is_back(kilns: Kilns) -> None:
+def test_crd_with_objects_in_an_old_version_needs_the_webhook_unless_they_are_cached(kilns: Kilns) -> None:
     versions = build_crd(kilns.singular, {}, versions=("v1", "v2"), storage="v2")["spec"]["versions"]
+    versions[1]["deprecated"] = True  # The warning shows that the new spec is being served.
     assert kilns.send("PATCH", kilns.crd_path, {"spec": {"versions": versions}}).status == 200
+    wait_until(lambda: "Warning" in kilns.request("GET", "v2").headers)
     kilns.wait_for_cache("v2")
     kilns.is_down = True
     assert kilns.send("DELETE", kilns.crd_path).status == 200
-    wait_until(lambda: "conversion webhook for" in str(kilns.send("GET", kilns.crd_path).body["status"]["conditions"]))
-    assert len(kilns.request("GET", "v1").body["items"]) == 2
-    kilns.is_down = False
+    if not kilns.reads_cache:
+        wait_until(lambda: "conversion webhook for" in str(kilns.send("GET", kilns.crd_path).body["status"]))
+        assert len(kilns.request("GET", "v1").body["items"]) == 2
+        kilns.is_down = False
     wait_until(lambda: kilns.send("GET", kilns.crd_path).status == 404)

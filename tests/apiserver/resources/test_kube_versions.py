@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37, V1_38, KubeVersion
-from tests.support.apiserver.objects import Objects
+from tests.support.apiserver.objects import Objects, pod_spec
 from tests.support.apiserver.registry import CRDS, MERGE, Api, Json, kiln, kiln_crd
-from tests.support.apiserver.resources import create_errors, resource_of
+from tests.support.apiserver.resources import create_errors, decoded, resource_of
 
 CRD_NAME = "kilns.example.com"
 on_1_37 = pytest.mark.parametrize("kube", [V1_37], ids=str)
@@ -305,3 +305,11 @@ async def test_spelling_of_an_owned_item_does_not_affect_its_ownership(api: Api,
     assert created.body["metadata"]["managedFields"][0]["fieldsV1"] == {"f:tags": {key: {}}}
     assert (await api.request("patch", "a", kiln(tags=["a<b"]), **options)).body == created.body
     assert (await api.request("patch", "a", kiln(tags=["c"]), **options)).body["tags"] == ["c"]
+
+
+async def test_pod_from_an_earlier_release_gets_the_protocol_of_its_probe() -> None:
+    pod = {"metadata": {"name": "a"}, "spec": pod_spec({"readinessProbe": {"httpGet": {"port": 80}}})}
+    stored = await resource_of("Pod", V1_37).encode(decoded("Pod", pod, V1_37))
+    old = await resource_of("Pod", V1_38).decode(stored.data)
+    assert old["spec"] == decoded("Pod", pod, V1_38)["spec"]
+    assert old["spec"]["containers"][0]["readinessProbe"]["httpGet"]["protocol"] == "HTTP1"

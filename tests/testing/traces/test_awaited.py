@@ -253,3 +253,9 @@ def test_object_that_has_left_a_list_shows_how(trace: SectionBuilder) -> None:
     trace.write(1.9, labels(app="db"))
     trace.poll(2, 5, **LIST)
     assert 'default/a: metadata.labels.app: "web" -> "db" (update by operator)' in details(trace)
+
+
+def test_list_of_one_name_in_all_namespaces_finds_the_object(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(1, 5, verb="list", namespace="", fieldSelector="metadata.name=a")
+    assert details(trace)[0] == "default/a: created (create by operator)"

@@ -42,6 +42,8 @@ class HostChecks(NamedTuple):
     """Whether to reject extra colons, as in ``http://a:b:80``."""
     brackets: bool
     """Whether to reject brackets around anything but an IPv6 address, as in ``http://[example.com]``."""
+    colons_only_in_http: bool = False
+    """Whether ``colons`` applies only to http and https, instead of to all schemes but those of PostgreSQL."""
 
 
 STRICT: Final = HostChecks(colons=True, brackets=True)
@@ -187,7 +189,8 @@ def _parse_host(raw_url: str, scheme: str, host: str, checks: HostChecks) -> str
     """
     if host.startswith("[") or (checks.brackets and "[" in host):
         return _parse_ip_literal(raw_url, host, checks)
-    allows_colons = not checks.colons or scheme in ("postgres", "postgresql")
+    is_exempt = scheme not in ("http", "https") if checks.colons_only_in_http else scheme in ("postgres", "postgresql")
+    allows_colons = is_exempt or not checks.colons
     colon = host.rfind(":") if allows_colons else host.find(":")
     if colon >= 0:
         _check_port(raw_url, host[colon:])

@@ -107,12 +107,14 @@ class Feature(enum.Enum):
     CEL_UNORDERED_NAN = "1.38", "An ordering operator gives false for NaN instead of an error."
     CEL_FULL_INT64_QUANTITIES = "1.38", "A quantity with 19 digits is an integer if it fits into an int64."
     STRICT_URL_PORTS = "1.36", "A URL's host may contain only one colon (Go 1.26)."
+    STRICT_PORTS_ONLY_FOR_HTTP = "1.38", "Unless its scheme is http or https, a URL may list several hosts with ports."
+    PLAIN_MAC_ADDRESSES = "1.38", "The format mac accepts an address without separators."
     STRICT_URL_BRACKETS = "1.33.6 1.34.2", "Brackets in a URL's host may enclose only an IPv6 address (Go 1.24.8)."
 
     # Requests
     UNKNOWN_PATH_STATUS = "1.38", "The 404 for an unknown path is a Status instead of plain text."
     DELETION_RESOURCE_VERSION = "1.38", "The response to a deletion has the resourceVersion of that deletion."
-    WRITES_READ_CACHE = "1.38", "Gets and writes read from the watch cache, whose keys lack the storage prefix."
+    OBJECTS_READ_FROM_CACHE = "1.38", "Gets, updates and deletions read their object from the watch cache."
     INVALID_GET_VERSION_REJECTED = "1.38", "A get with a malformed resourceVersion is 422 instead of 500."
     SHARDING = "1.38", "A shardSelector filters lists and watches."
     OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
@@ -309,6 +311,7 @@ GATES: Final = {
     Feature.MIGRATION_API_BY_DEFAULT: "StorageVersionMigrator",
     Feature.MUTABLE_CSI_NODE_ALLOCATABLE: "MutableCSINodeAllocatableCount",
     Feature.NODE_DECLARED_FEATURES: "NodeDeclaredFeatures",
+    Feature.OBJECTS_READ_FROM_CACHE: "ConsistentGetFromCache",
     Feature.POD_LEVEL_RESIZE: "InPlacePodLevelResourcesVerticalScaling",
     Feature.POD_LEVEL_RESOURCES: "PodLevelResources",
     Feature.PREFER_SAME_TRAFFIC_DISTRIBUTION: "PreferSameTrafficDistribution",

@@ -108,8 +108,10 @@ class CRDFinalizer(Controller):
         """
         from crdkit.apiserver.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
 
-        # Built here because the storage version need not be served.
-        resource = CustomResource(crd.storage_version, self.registry.crds.get, self.registry.crds.converter(crd))
+        crds = self.registry.crds
+        resource = crds.resource(crd.group, crd.storage_version.name, crd.names.plural)
+        if resource is None:  # The storage version need not be served.
+            resource = CustomResource(crd.storage_version, crds.get, crds.converter(crd))
         self.cache.require_readable(resource.info.prefix)
         errors: dict[str, None] = {}
         async for entry in time_sliced(self.cache.list(resource.info.prefix).entries):

@@ -52,7 +52,9 @@ class RequestTracer:
         )
         if request.query and request.info.verb in _SELECTING_VERBS:
             entry.label_selector = request.query.first("labelSelector") or ""
-            entry.field_selector = request.query.first("fieldSelector") or ""
+            # A shard selector also selects by a field.
+            selectors = map(request.query.first, ("fieldSelector", "shardSelector"))
+            entry.field_selector = ",".join(filter(None, selectors))
         if origin is Origin.NETWORK and isinstance(request.body, bytes) and request.body:
             entry.content_type = request.headers.get(b"content-type")
             entry.kube = request.kube

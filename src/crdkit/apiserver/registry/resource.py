@@ -12,6 +12,7 @@ from functools import cached_property
 from typing import Any, Final, TypeVar, cast
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import run_coroutine_in_thread
 from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.time_slice import time_sliced
@@ -164,6 +165,14 @@ class Resource(ABC):
         time. Requests that it serves from etcd pass ``refresh=True``, which also converts the cached objects.
         """
         return ()
+
+    @property
+    def reads_objects_from_cache(self) -> bool:
+        """Whether kube-apiserver would now take the latest state of an object from its watch cache instead of etcd."""
+        health = self.cache_health
+        if health and (health.is_unavailable or health.stalled_at is not None):
+            return False
+        return self.info.kube.has(Feature.OBJECTS_READ_FROM_CACHE)
 
     async def require_readable(self, entry: Entry, *, refresh: bool) -> None:
         """Raise the `StatusError` of a get or delete if `find_unreadable` cannot convert a stored object."""

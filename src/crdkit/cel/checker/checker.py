@@ -27,7 +27,7 @@ from crdkit.cel.checker.unification import Substitutions, is_dyn, is_dyn_or_erro
 from crdkit.cel.declarations import Function, Overload
 from crdkit.cel.parser.builder import Macros
 from crdkit.cel.parser.parser import Parsed
-from crdkit.cel.source import Issue
+from crdkit.cel.source import MAX_ERRORS, Issue
 from crdkit.cel.types import (
     BOOL,
     DYN,
@@ -414,9 +414,13 @@ class _Checker:
     def _mismatch(self, node: Node, expected: Type, found: Type) -> None:
         self._report(node, f"expected type '{expected}' but found '{found}'")
 
+    def _suggestions(self, name: str) -> list[str]:
+        """Return the names to suggest for an undeclared one. The search is slow, so errors that are cut get none."""
+        return self._declarations.suggestions(name) if len(self._issues) < MAX_ERRORS else []
+
     def _undeclared(self, node: Node, name: str) -> None:
         message = f"undeclared reference to '{name}'"
-        suggestions = self._declarations.suggestions(name)
+        suggestions = self._suggestions(name)
         if not self._declarations.kube.has(Feature.CEL_NAME_SUGGESTIONS):
             message += " (in container '')"
         elif suggestions and name not in suggestions:
@@ -428,7 +432,7 @@ class _Checker:
         if any(self._resolve(".".join(names[:end])) for end in range(1, len(names))):
             return False
         name = ".".join(names)
-        if not self._declarations.suggestions(name):
+        if not self._suggestions(name):
             return False
         self._undeclared(node, name)
         self._types[node.id] = ERROR

@@ -123,7 +123,8 @@ def _objects(period: Period, selection: Selection) -> list[ObjectId]:
     """Return the object of a wait, or those that were in its list during it or just before."""
     index = period.source
     target = period.target
-    if target.name and (target.namespace or not isinstance(target, Wait | Delivery)):
+    is_get = isinstance(target, Request) and target.verb == "get"
+    if target.name and (target.namespace or is_get):
         return [target.object_id]
     candidates: Sequence[ObjectId] = ()
     if selection.is_known:

@@ -48,6 +48,11 @@ def is_mac(string: str) -> bool:
     return _MAC.fullmatch(string) is not None
 
 
+def is_mac_with_optional_separators(string: str) -> bool:
+    """Return whether a string is a MAC address as for `is_mac`, or one without separators, such as ``00005e005301``."""
+    return is_mac(string) or (len(string) / 2 in _MAC_SIZES and _HEX_DIGITS.fullmatch(string) is not None)
+
+
 def is_request_uri(string: str, checks: net_url.HostChecks = net_url.STRICT) -> bool:
     """Return whether a string is an absolute URI (``https://a/b``) or path (``/b``), as ParseRequestURI requires."""
     try:

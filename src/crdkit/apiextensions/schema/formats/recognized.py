@@ -21,6 +21,8 @@ def string_format(name: str, kube: KubeVersion) -> strings.Predicate | None:
     name = name.replace("-", "")
     if name in ("k8sshortname", "k8slongname") and not kube.has(Feature.NAME_FORMATS):
         return None
+    if name == "mac" and kube.has(Feature.PLAIN_MAC_ADDRESSES):
+        return addresses.is_mac_with_optional_separators
     if name == "uri":
         return partial(addresses.is_request_uri, checks=host_checks(kube))
     return strings.FORMATS.get(name)

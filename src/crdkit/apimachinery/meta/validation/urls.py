@@ -17,7 +17,11 @@ _FORMAT_HINT: Final = "; desired format: https://host[/path]"
 
 def host_checks(kube: KubeVersion) -> net_url.HostChecks:
     """Return the checks that a Kubernetes release makes on the host when it parses a URL."""
-    return net_url.HostChecks(colons=kube.has(Feature.STRICT_URL_PORTS), brackets=kube.has(Feature.STRICT_URL_BRACKETS))
+    return net_url.HostChecks(
+        colons=kube.has(Feature.STRICT_URL_PORTS),
+        brackets=kube.has(Feature.STRICT_URL_BRACKETS),
+        colons_only_in_http=kube.has(Feature.STRICT_PORTS_ONLY_FOR_HTTP),
+    )
 
 
 def check_webhook_url(raw_url: str, field_path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:

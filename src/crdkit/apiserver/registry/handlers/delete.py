@@ -8,10 +8,12 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.status import StatusError, not_found
+from crdkit.apimachinery.meta.status import StatusError, not_found, unknown
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.registry import metadata
 from crdkit.apiserver.registry.admission import RequestAdmission
 from crdkit.apiserver.registry.context import WriteContext
@@ -106,9 +108,7 @@ async def _attempt(
     store: Store, resource: Resource, entry: Entry, options: DeleteOptions, request: Request | None
 ) -> Deletion:
     strategy = resource.main.strategy
-    if resource.may_be_unreadable(entry):
-        await resource.require_readable(entry, refresh=True)
-    obj = await resource.read(entry)
+    obj = await _read_for_deletion(resource, entry, dry_run=options.dry_run)
     strategy.check_delete_preconditions(obj["metadata"], options)
     graceful = _mark_for_grace_period(strategy, obj, options)
     if graceful is obj:  # The grace period continues, so there is nothing to admit or to store.
@@ -136,6 +136,20 @@ async def _attempt(
     if removed and not options.dry_run:
         entry = await _remove_terminating(store, resource, entry, terminating)
     return Deletion(terminating, entry, removed)
+
+
+async def _read_for_deletion(resource: Resource, entry: Entry, *, dry_run: bool) -> JsonObject:
+    """Read a stored object, with the webhook calls of a deletion on kube-apiserver. Raises `StatusError`."""
+    if resource.may_be_unreadable(entry):
+        await resource.require_readable(entry, refresh=not resource.reads_objects_from_cache)
+    obj = await resource.read(entry)
+    health = resource.cache_health
+    if health and health.converts_writes and resource.reads_objects_from_cache and not dry_run:
+        try:  # kube-apiserver encodes the cached object for storage, although it then deletes it.
+            await resource.convert(deep_copy(obj), resource.info.stored_api_version)
+        except ConversionFailed as error:
+            raise unknown(str(error)) from error
+    return obj
 
 
 async def _remove_terminating(store: Store, resource: Resource, entry: Entry, obj: JsonObject) -> Entry:

@@ -33,5 +33,6 @@ async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
     if entry is None:
         raise not_found(resource.info.group_resource, request.name)
     if resource.cache_health and resource.may_be_unreadable(entry):
-        await resource.require_readable(entry, refresh=not version or resource.cache_health.is_unavailable)
+        is_from_etcd = resource.cache_health.is_unavailable if version else not resource.reads_objects_from_cache
+        await resource.require_readable(entry, refresh=is_from_etcd)
     return Response(200, await response_formats.render_entry(endpoint, request, entry))

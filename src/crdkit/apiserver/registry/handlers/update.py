@@ -69,7 +69,7 @@ def storage_conflict(info: ResourceInfo, namespace: str, name: str, mismatch: tu
     """
     field, expected, actual = mismatch
     key = info.key(namespace, name)
-    if info.kube.has(Feature.WRITES_READ_CACHE):
+    if info.kube.has(Feature.OBJECTS_READ_FROM_CACHE):  # The keys of the cache have no prefix.
         key = key.removeprefix("/registry")
     return conflict(
         info.group_resource,

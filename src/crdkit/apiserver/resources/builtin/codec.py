@@ -157,6 +157,8 @@ class BuiltinCodec(Codec):
     def to_tracked(self, obj: JsonObject, sent: SentValues | None) -> JsonObject:
         external = self.to_external(obj)
         if sent:
+            if any(map(_is_forbidden_even_if_empty, sent)):  # Only validation sees these.
+                external = decode(self.type_name, obj, kube=self.kube).value
             obj = as_sent(obj, sent)
         return obj if external is obj else _with_atomic_lists(self.merge_type(self.api_version), external, obj)
 

@@ -83,7 +83,7 @@ def set_pod_defaults(pod: JsonObject, kube: KubeVersion) -> None:
             if spec.get("hostNetwork") and port["containerPort"]:
                 port.setdefault("hostPort", port["containerPort"])
     if kube.has(Feature.PROBE_PROTOCOL):
-        _set_http_protocols(spec)
+        set_http_protocols(spec)
     if kube.has(Feature.POD_LEVEL_RESOURCES) and not kube.has(Feature.LATE_POD_LEVEL_DEFAULTS):
         _set_early_pod_level_defaults(spec)
     _align_pod_ips(pod["status"])
@@ -92,7 +92,8 @@ def set_pod_defaults(pod: JsonObject, kube: KubeVersion) -> None:
         _round_requirements(item)
 
 
-def _set_http_protocols(spec: JsonObject) -> None:
+def set_http_protocols(spec: JsonObject) -> None:
+    """Default the protocol of each httpGet probe and hook in the spec of a Pod, in place."""
     for container in all_containers(spec):
         probes = [container[name] for name in container.keys() & PROBES]
         hooks = [hook for name, hook in container.get("lifecycle", {}).items() if name in HOOKS]

@@ -13,6 +13,7 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
+from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.handlers.action import ActionHandler
 from crdkit.apiserver.registry.strategy import FieldGetter, copy_field
@@ -22,7 +23,7 @@ from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, Bui
 from crdkit.apiserver.resources.core.pod.apparmor import sync_apparmor_profiles
 from crdkit.apiserver.resources.core.pod.compute import qos_class
 from crdkit.apiserver.resources.core.pod.conditions import is_finished, set_condition
-from crdkit.apiserver.resources.core.pod.defaults import set_pod_defaults, set_pod_level_defaults
+from crdkit.apiserver.resources.core.pod.defaults import set_http_protocols, set_pod_defaults, set_pod_level_defaults
 from crdkit.apiserver.resources.core.pod.gated_fields import drop_disabled_spec_fields
 from crdkit.apiserver.resources.core.pod.subresources.binding import bind
 from crdkit.apiserver.resources.core.pod.subresources.ephemeral_containers import EphemeralContainersStrategy
@@ -54,6 +55,15 @@ class PodStrategy(BuiltinStrategy):
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         set_pod_defaults(obj, self.kube)
+
+    @override
+    def from_storage(self, obj: JsonObject) -> JsonObject:
+        if not self.kube.has(Feature.PROBE_PROTOCOL):
+            return obj
+        # Without this default, every update of a pod that an earlier release has stored would change its spec.
+        spec = deep_copy(obj["spec"])
+        set_http_protocols(spec)
+        return obj | {"spec": spec}
 
     @override
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
