@@ -93,7 +93,8 @@ def test_404_precedes_406_which_precedes_415(client: Client) -> None:
         "Content-Type: text/plain",
         body=b"x",
     )
-    assert client.read_response() == (404, b"404 page not found\n")
+    code, body = client.read_response()
+    assert (code, json.loads(body)["message"]) == (404, "404 page not found")
     client.request(f"POST {KITES}", "Accept: text/html", "Content-Type: text/plain", body=b"x")
     assert client.read_response()[0] == 406
     client.request(f"POST {KITES}", "Content-Type: text/plain", body=b"x")
@@ -249,7 +250,8 @@ def test_reset_empties_the_store_and_keeps_connections(http_server: Server) -> N
         assert client.read_response()[0] == 200
         server.reset()
         client.request(f"GET {KITES}/a")
-        assert client.read_response() == (404, b"404 page not found\n")
+        code, body = client.read_response()
+        assert (code, json.loads(body)["message"]) == (404, "404 page not found")
         client.close()
 
 

@@ -82,9 +82,7 @@ def test_deleting_a_crd_deletes_its_custom_resources(kubectl: Kubectl) -> None:
         kubectl("delete", "-f", "-", stdin=crontab_crd(BASIC_SPEC))
         == f'customresourcedefinition.apiextensions.k8s.io "crontabs.{GROUP}" deleted\n'
     )
-    assert "the server could not find the requested resource (get crontabs.stable.example.com)" in kubectl.fails(
-        "get", "crontabs"
-    )
+    assert 'Resource=crontabs": 404 page not found' in kubectl.fails("get", "crontabs")
     kubectl("apply", "-f", "-", stdin=crontab_crd(BASIC_SPEC))
     assert kubectl.get("crontabs")["items"] == []
 

@@ -16,7 +16,9 @@ from crdkit.system.unix import Unix
 from crdkit.system.windows import Windows
 
 SOURCE = Path(crdkit.__file__).parent
-PLATFORM_CHECK = re.compile(r"(?<!assert )sys\.platform(?: [!=]=| in |\.startswith)|\bos\.name\b|platform\.system")
+PLATFORM_CHECK = re.compile(
+    r"(?<!assert )sys\.platform(?: [!=]=| in |\.startswith)|(?<![.\w])os\.name\b|platform\.system"
+)
 
 
 @pytest.mark.slow
