@@ -17,7 +17,6 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers import limits
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.renderers.kustomize.standalone import UNUSED_PATCH
 from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report import baseline, escaping, formats
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
@@ -161,7 +160,7 @@ def warn_about(manifests: Manifests, *, includes_patches: bool = True) -> None:
     for finding in manifests.warnings:
         warn(f"{finding.file}: warning: {finding.message}")
     for file, cause in manifests.skipped.items():
-        if cause == files.OUTSIDE or (includes_patches and cause == UNUSED_PATCH):
+        if cause == files.OUTSIDE or (includes_patches and cause == files.UNUSED_PATCH):
             warn(f"{file}: warning: skipped: {cause}")
 
 

@@ -21,10 +21,10 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.files import KUSTOMIZATION_NAMES
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
 from crdkit.explore import alternatives
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 from crdkit.testing.installation.supervised import WORKLOADS
@@ -441,4 +441,4 @@ def read(value: Any, directory: Path, reading: ReadOptions) -> list[Document]:
 
 def _narrowed(path: Path) -> Path:
     """Return the kustomization of a directory that has one, so that the files which it omits are not read."""
-    return next((path / name for name in FILE_NAMES if (path / name).is_file()), path)
+    return next((path / name for name in KUSTOMIZATION_NAMES if (path / name).is_file()), path)

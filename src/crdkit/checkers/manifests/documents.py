@@ -13,6 +13,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
 
+from typing_extensions import override
+
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.gocompat.json import JsonError
 from crdkit.apimachinery.gocompat.json_scanner import DuplicateField
@@ -55,6 +57,18 @@ class DocumentSyntaxError(DocumentError):
     """A document is neither valid YAML nor valid JSON."""
 
 
+class ProgramError(DocumentError):
+    """A program has failed. ``stderr`` has the lines of its message if it has rejected its input, and not crashed."""
+
+    def __init__(self, message: str, line: int, stderr: str = "") -> None:
+        super().__init__(message, line)
+        self.stderr = stderr
+
+    @override
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (str(self), self.line, self.stderr)
+
+
 @record(frozen=False)
 class DuplicateKey:
     """A key that appears twice in the same YAML or JSON mapping, with the error message and line number to report."""
@@ -95,8 +109,6 @@ class Document:
     """The Helm values that the object was rendered with, in increasing precedence."""
     template: str = ""
     """The path of the object's template in its chart, if it comes from one."""
-    owner: Document | None = None
-    """The Flux or Argo CD object that deploys this one."""
     assumptions: tuple[Assumption, ...] = ()
     """The guesses, such as made-up Helm values, that may give the object errors which the deployed one lacks."""
     is_create_only: bool = False

@@ -17,8 +17,13 @@ from crdkit.checkers.manifests.exclusions import ExclusionMatcher, Exclusions
 from crdkit.checkers.report.unchecked import NOT_YAML, Reason, Unchecked
 
 SUFFIXES: Final = (".yaml", ".yml", ".json")
+CHART: Final = "Chart.yaml"
+KUSTOMIZATION_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+MARKER_FILES: Final = frozenset({CHART, *KUSTOMIZATION_NAMES})
+"""The names of the files that make a directory a chart or a kustomization, and that can refer to files elsewhere."""
 OUTSIDE: Final = Unchecked(Reason.NOT_IN_INPUT, "link that leads out of the checkout")
 OTHER_FORMAT: Final = Unchecked(Reason.NOT_DEPLOYED, NOT_YAML.detail)
+UNUSED_PATCH: Final = Unchecked(Reason.NOT_DEPLOYED, "patch that no kustomization uses")
 _NO_EXCLUSIONS: Final = Exclusions()
 
 
@@ -185,7 +190,7 @@ class Listing:
             self._links.append((name, scope))
         elif entry.is_dir():
             self._add_directory(name, scope)
-        elif not (name.lower().endswith(SUFFIXES) or entry.name == "Kustomization"):
+        elif not (name.lower().endswith(SUFFIXES) or entry.name in KUSTOMIZATION_NAMES):
             self.skipped[name] = OTHER_FORMAT
         elif not entry.is_file():
             self.skipped[name] = Unchecked(Reason.NO_OBJECTS, "not a regular file")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import posixpath
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from functools import lru_cache
 from pathlib import Path, PurePosixPath
 from typing import Final, NamedTuple
@@ -12,12 +12,10 @@ from typing import Final, NamedTuple
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.git_repository import LINK_MODE, NOT_FOUND, Entry, GitError, GitRepository
-from crdkit.checkers.manifests.stages.discovery import MARKER_FILES
 from crdkit.checkers.manifests.submodules import Submodules
 
 _MERGE_BASE: Final = "..."
 _FETCH_IT: Final = "if it is a branch or tag, fetch it first"
-_OWNER_GROUPS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
 
 
 class RevisionCopy(NamedTuple):
@@ -72,8 +70,8 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
     As in git, PATH is relative to the root of the repository unless its first component is ``.`` or ``..``. With
     ``may_be_new``, a path is left out if only the working tree has it, or if it is in a submodule that cannot be read.
 
-    The whole revision is written if the paths contain a link, a chart, a kustomization, or a Flux or Argo CD object,
-    since these can refer to other files.
+    The whole revision is written if the paths contain a link, a chart or a kustomization, since these can refer to
+    other files.
     """
     source = locations[0]
     repository = _repository()
@@ -101,10 +99,10 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
     (directory / ".git").mkdir()  # `Checkout.around` then takes the directory for the root of a repository.
     try:
         write(selected)
-        if any(entry.mode == LINK_MODE for entry in selected) or _may_have_owner(directory, selected):
+        if any(entry.mode == LINK_MODE for entry in selected):
             write(set(entries) - selected)
             copy.missing.update(submodules.missing)
-        elif any(entry.path.name in MARKER_FILES for entry in selected):
+        elif any(entry.path.name in files.MARKER_FILES for entry in selected):
             write(set(entries) - selected)
             copy.missing_if_build_fails.update(submodules.missing)
     except GitError as error:
@@ -116,13 +114,6 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
 
 def _overlaps(left: PurePosixPath, right: PurePosixPath) -> bool:
     return left.is_relative_to(right) or right.is_relative_to(left)
-
-
-def _may_have_owner(directory: Path, entries: Iterable[Entry]) -> bool:
-    """Return whether a file that has been copied may have an object of Flux or Argo CD, which refers to other files."""
-    paths = (directory / entry.path for entry in entries)
-    contents = (path.read_bytes() for path in paths if not files.has_link(path))
-    return any(group in content for content in contents for group in _OWNER_GROUPS)
 
 
 def exists(source: str) -> bool:

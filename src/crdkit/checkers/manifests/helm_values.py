@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.paths import FieldPath, scalars, walk
+from crdkit.apimachinery.meta.paths import FieldPath, scalars
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.documents import Document
 
@@ -72,12 +72,3 @@ def _text(value: Json) -> str:
 def _words(path: FieldPath) -> list[str]:
     """Return a path's words in lower case and without a final "s": ``podLabels`` gives "pod" and "label"."""
     return [word.lower().removesuffix("s") for word in _WORD.findall(str(path))]
-
-
-def at(values: Sequence[Document], keys: Sequence[str]) -> tuple[str, int] | None:
-    """Return the file and line of a path of keys and indexes in the last of ``values`` that sets it, or None."""
-    for document in reversed(values):
-        for path, _ in walk(document.value):
-            if list(map(str, path)) == list(keys):
-                return document.file, document.line(path)
-    return None

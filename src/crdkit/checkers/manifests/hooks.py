@@ -27,13 +27,8 @@ def is_installed(document: Document) -> bool:
 
 def order(hook: Document) -> tuple[int, str]:
     """Return the weight and the name, by which Helm sorts hooks. Ties keep the order of Helm's output, by kind."""
-    return integer(hook, WEIGHT), string_at(hook.value, "metadata", "name")
-
-
-def integer(document: Document, annotation: str, default: int = 0) -> int:
-    """Return the integer in an annotation, or ``default`` if the annotation is missing or invalid."""
-    text = string_at(document.value, "metadata", "annotations", annotation)
-    return int(text) if _INTEGER.fullmatch(text) else default
+    weight = string_at(hook.value, "metadata", "annotations", WEIGHT)
+    return int(weight) if _INTEGER.fullmatch(weight) else 0, string_at(hook.value, "metadata", "name")
 
 
 def is_temporary(document: Document) -> bool:

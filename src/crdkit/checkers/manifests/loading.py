@@ -13,12 +13,12 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from crdkit.checkers.manifests import crossplane, files, git, sources
+from crdkit.checkers.manifests import crossplane, documents, files, git, sources
 from crdkit.checkers.manifests.documents import DocumentError, Input, NoInput
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers import other_tools
 from crdkit.checkers.manifests.result import Manifests
-from crdkit.checkers.manifests.stages import accounting, discovery, rounds
+from crdkit.checkers.manifests.stages import accounting, discovery, rendering
 from crdkit.checkers.manifests.tree import CrdLookup, Tree, Unrendered
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
@@ -56,8 +56,10 @@ def _load_files(
     """Discover and render the files at some local paths, and record whether each was used or skipped."""
     try:
         tree = Tree(paths, options, crds, progress, working_directory)
-        found = discovery.discover(tree)
-        results = rounds.build_all(tree, found)
+        builds = discovery.discover(tree)
+        results = rendering.render(tree, builds.others)
+        tree.input_objects = [document for result in results for document in documents.objects(result.inputs)]
+        results += rendering.render(tree, builds.charts)
         return accounting.account(tree, results)
     except OSError as error:
         if error.errno != errno.ENAMETOOLONG:

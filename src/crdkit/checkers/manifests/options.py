@@ -59,10 +59,10 @@ class ReadOptions:
     substitute: tuple[str, ...] = ()
     """Variables as ``NAME=VALUE``."""
     jobs: int = 1
-    follow_releases: bool = False
-    """Whether to render HelmReleases, Applications and ApplicationSets, and charts with the repository's value files.
+    is_validation: bool = False
+    """Whether to look for as many errors as possible, as ``crdkit validate`` does, and not for objects to install.
 
-    Only validation sets this. Flux Kustomizations are built without it too.
+    A chart is then rendered with each of its value files, with its optional objects, and despite a missing dependency.
     """
     fail_on_unchecked: bool = False
     """Whether unchecked input is an error. Even files that git ignores are then searched for objects."""
@@ -82,7 +82,7 @@ class ReadOptions:
     @property
     def reports_skipped_objects(self) -> bool:
         """Whether to search hidden files and templates for objects, so that they can be reported as not checked."""
-        return self.follow_releases or self.fail_on_unchecked
+        return self.is_validation or self.fail_on_unchecked
 
     @property
     def exclusions(self) -> Exclusions:

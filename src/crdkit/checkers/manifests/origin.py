@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -11,7 +10,7 @@ from crdkit.checkers.report.unchecked import Unchecked
 
 
 class Overlay(NamedTuple):
-    """A kustomization, a chart or a tree of Flux Kustomizations, whose objects are checked as their own cluster."""
+    """A kustomization or a chart, whose objects are checked as their own cluster."""
 
     path: str = ""
     """The directory, relative to the working directory. Plain manifests have none."""
@@ -29,24 +28,13 @@ class Overlay(NamedTuple):
 NO_OVERLAY: Final = Overlay()
 
 
-class Substitution(enum.Enum):
-    """Whether variables such as ``${NAME}`` are replaced before an object is deployed."""
-
-    POSSIBLE = enum.auto()
-    NEVER = enum.auto()
-    POST_BUILD = enum.auto()
-    """A Flux Kustomization deploys the object, and replaces variables if it has ``postBuild``."""
-
-
 class Tool(enum.Enum):
-    """The tool that deploys an object. ``CHART`` stands for a chart that Helm or another tool may install."""
+    """The tool that deploys an object."""
 
     UNKNOWN = enum.auto()
     CHART = enum.auto()
+    """The object is from a chart, which Helm or another tool such as Argo CD may install."""
     HELM = enum.auto()
-    KUSTOMIZE_CONTROLLER = enum.auto()
-    HELM_CONTROLLER = enum.auto()
-    ARGO_CD = enum.auto()
 
 
 class Origin(NamedTuple):
@@ -55,15 +43,9 @@ class Origin(NamedTuple):
     label: str = ""
     """The name in reports of the source that the object was rendered from, such as ``chart with ci/a.yaml``."""
     overlay: Overlay = NO_OVERLAY
-    substitution: Substitution = Substitution.POSSIBLE
-    ancestors: tuple[Path, ...] = ()
-    """A path for each Flux or Argo CD object in the chain that deploys this one, outermost first, to detect cycles.
-
-    The path is the directory that a Flux Kustomization builds, or the file of an object of another kind.
-    """
     tool: Tool = Tool.UNKNOWN
-    sync_options: tuple[str, ...] = ()
-    """The options with which the tool applies objects, written as in Argo CD, such as ``ServerSideApply=true``."""
+    is_server_side: bool = False
+    """Whether the tool is Helm 4, which uses server-side apply."""
 
 
 PLAIN: Final = Origin()

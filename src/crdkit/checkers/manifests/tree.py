@@ -1,4 +1,4 @@
-"""Defines `Tree`, the state that all stages share: the local files, their parsed content, and the objects built so far.
+"""Defines `Tree`, the state that all stages share: the local files and their parsed content.
 
 Its `Coverage` records what has become of each file, so that every one is either used or skipped with a reason.
 """
@@ -6,13 +6,11 @@ Its `Coverage` records what has become of each file, so that every one is either
 from __future__ import annotations
 
 import os
-from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property, partial, wraps
 from pathlib import Path
 from typing import Any, Concatenate, Final, NamedTuple, ParamSpec, Protocol, TypeVar
 
-from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files, parallel
 from crdkit.checkers.manifests.cache import Cache
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
@@ -37,7 +35,7 @@ class CrdLookup(Protocol):
 
 
 class Unrendered(NamedTuple):
-    """An object or a directory that deploys objects which were not rendered, such as a release of a remote chart."""
+    """An object or a directory that deploys objects which were not rendered, such as a HelmRelease."""
 
     file: str
     name: str
@@ -51,20 +49,11 @@ class Unrendered(NamedTuple):
 
 
 class RenderedChart(NamedTuple):
-    """A chart that was rendered on its own, and not for a Flux or Argo CD object. ``file`` is its Chart.yaml."""
+    """A chart that was rendered. ``file`` is its Chart.yaml."""
 
     file: str
     name: str
     overlay: Overlay
-
-
-class UsedVariables(NamedTuple):
-    """The ``values`` that a Flux Kustomization's variables had when they were substituted in its ``inputs``."""
-
-    kustomization: Document
-    overlay: Overlay
-    values: dict[str, str]
-    inputs: list[Input]
 
 
 class Coverage:
@@ -72,10 +61,6 @@ class Coverage:
 
     def __init__(self) -> None:
         self.used: set[Path] = set()
-        self.deployed: set[Path] = set()
-        """The files that Flux or Argo CD builds or ignores, which therefore need no build of their own."""
-        self.uncertain: dict[Path, Unchecked] = {}
-        """The directories whose files may not be deployed as they are, such as test data or the input of a plugin."""
         self.unrendered: list[Unrendered] = []
         self.excluded: list[str] = []
         """The files that match ``--exclude``, but that a build has read. Their objects are dropped."""
@@ -89,34 +74,6 @@ class Coverage:
     def fail(self, paths: Iterable[Path]) -> None:
         """Record that the build of some files has failed, which takes the place of other reasons."""
         self.skipped |= dict.fromkeys(paths, Unchecked(Reason.OTHER_FINDING, RENDERING_FAILED))
-
-    def mark(self, document: Document, cause: Unchecked) -> None:
-        """Add an object to ``unrendered``, with the reason why the objects that it deploys are not fully checked."""
-        self.unrendered.append(Unrendered.of(document, cause))
-
-
-class Inventory:
-    """An index of objects by kind and by name. Lookups return them in the order in which they were added."""
-
-    def __init__(self, objects: Iterable[Document] = ()) -> None:
-        self._by_kind: defaultdict[str, list[Document]] = defaultdict(list)
-        self._by_name: defaultdict[tuple[str, str], list[Document]] = defaultdict(list)
-        self.add(objects)
-
-    def add(self, objects: Iterable[Document]) -> None:
-        """Add some objects."""
-        for document in objects:
-            kind = string_at(document.value, "kind")
-            self._by_kind[kind].append(document)
-            self._by_name[kind, string_at(document.value, "metadata", "name")].append(document)
-
-    def of_kind(self, kind: str) -> list[Document]:
-        """Return the objects of a kind, in any API group."""
-        return self._by_kind.get(kind, [])
-
-    def named(self, kind: str, name: str) -> list[Document]:
-        """Return the objects with a kind and a name, in any namespace."""
-        return self._by_name.get((kind, name), [])
 
 
 class Tree:
@@ -140,9 +97,8 @@ class Tree:
         self.named = {files.locate(path) for path in paths} | {files.real(path) for path in paths}
         """The files and directories that the user named, as opposed to those that were found below them."""
         self.coverage = Coverage()
-        self.built = Inventory()
-        """The output of the builds so far."""
-        self.used_variables: list[UsedVariables] = []
+        self.input_objects: list[Document] = []
+        """The objects of the plain manifests and kustomizations, which are built before the charts."""
         self.working_directory = files.real(working_directory)
         """The working directory, or its counterpart in the temporary copy of a git revision."""
         self._parsed: dict[Path, list[Input]] = {}
@@ -162,11 +118,6 @@ class Tree:
         return {scope.checkout for scope in self.listing.scopes.values()}
 
     @cached_property
-    def is_whole(self) -> bool:
-        """Whether the user named the root of each git repository, so that none of its files is outside the input."""
-        return all(files.real(checkout.root) in self.named for checkout in self.checkouts if checkout.is_repository)
-
-    @cached_property
     def cache(self) -> Cache:
         """The cache of renderings and downloads."""
         return Cache(checkout.root for checkout in self.checkouts)
@@ -182,15 +133,6 @@ class Tree:
     def overlay(self, directory: Path) -> Overlay:
         """Return the overlay for a directory. It is the same in every revision, and however the path was written."""
         return Overlay(os.path.relpath(directory, self.working_directory))
-
-    def below(self, directory: Path) -> list[Path]:
-        """Return the files that were found in a directory, at any depth."""
-        prefix = os.path.join(directory, "")  # noqa: PTH118 (adds one separator, also to the root)
-        return [path for name, path in self._paths_by_name.items() if name.startswith(prefix)]
-
-    @cached_property
-    def _paths_by_name(self) -> dict[str, Path]:
-        return {str(path): path for path in self.listing.found}
 
     def raw_content(self, path: Path) -> bytes:
         """Return the bytes of a file, a pipe or standard input. Raises `NoInput` if it is unreadable."""
@@ -233,7 +175,7 @@ class Tree:
     @property
     def _read_yaml(self) -> documents.YamlReader:
         """The YAML parser. Only validation caches its results, so that the pytest fixture leaves no files behind."""
-        return self.cache.read_yaml if self.options.follow_releases else documents.read_yaml
+        return self.cache.read_yaml if self.options.is_validation else documents.read_yaml
 
     def _report_name(self, path: Path) -> str:
         return "<stdin>" if str(path) == documents.STDIN else self.name(path)

@@ -23,7 +23,7 @@ class Reason(enum.Enum):
 
     NOT_DEPLOYED = "probably not deployed", "use --exclude, or name its path to check it as a plain manifest"
     NOT_IN_INPUT = "not in the input", "correct it, or add it to the paths to check"
-    OTHER_REPOSITORY = "in another repository or revision", "check it there"
+    NEEDS_RENDERER = "what it deploys is not rendered", "validate the output of a renderer for Flux or Argo CD"
     NO_CRD = "no CRD for {}", "use --crds"
     INEXACT_CRD = "the CRD may differ", "give the cluster's CRD with an earlier --crds"
     NEEDS_REMOTE = "not downloaded", "use --allow-remote"

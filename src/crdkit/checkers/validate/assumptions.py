@@ -1,7 +1,7 @@
 """Finds the errors that may depend on something which crdkit has made up, or does not know. They become warnings.
 
-Rendering attaches an `Assumption` to an object for each such thing. For example, a HelmRelease may take values from a
-Secret that only the cluster has, and a field that is missing here may come from that Secret.
+Rendering attaches an `Assumption` to an object for each such thing. For example, a chart may require a value from its
+user, and a field that is missing here may come from that value.
 
 An assumption can have an *alternative*: the same object, rendered with a different guess. An error that the alternative
 has too is certain. For any other error, `_is_certain` decides. An object is *approximate* if its chart was rendered
@@ -106,8 +106,8 @@ def _is_certain(
 def _have_same_unknowns(new: Document, old: Document) -> bool:
     """Return whether the new and the old version of an object rest on the same assumptions.
 
-    They do not if a Helm value of the old version is gone, because it may have moved into a Secret that is not known.
-    An assumption that only the new version has, such as one about a jq filter, is not compared if it has an
+    They do not if a Helm value of the old version is gone, because its user may now have to supply it.
+    An assumption that only the new version has is not compared if it has an
     alternative. The alternative shows which errors depend on that assumption.
     """
 

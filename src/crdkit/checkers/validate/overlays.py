@@ -1,6 +1,6 @@
 """Decides which objects share a cluster, and which context each cluster takes from the others.
 
-An *overlay* is a kustomization, a chart or a tree of Flux Kustomizations. Each is a cluster of its own, because
+An *overlay* is a kustomization or a chart. Each is a cluster of its own, because
 ``prod`` and ``test`` may define the same Namespace differently. *Plain* manifests belong to no overlay. A *left-out*
 manifest lies below a kustomization that does not list it, and counts as plain.
 
@@ -23,8 +23,8 @@ from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.files import relative_path
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, display_name
-from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay, Tool
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay
 from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.plan import Role, Stage, Step
 
@@ -146,7 +146,7 @@ def _previous(step: Step, same_name: Sequence[Step]) -> Document | None:
     """Return the old version of an ordinary object, or None if its manifest is validated as a create.
 
     ``same_name`` has all steps with the object's kind, namespace and name. An old object of the step's own overlay is
-    preferred. Without one, old objects of other overlays are considered if `_may_update` allows it.
+    preferred. Without one, a plain manifest may update any object, and any manifest may update a plain one.
     """
     if step.is_context or not step.key.name:
         return None
@@ -154,28 +154,8 @@ def _previous(step: Step, same_name: Sequence[Step]) -> Document | None:
     new = [other for other in same_name if other.role is Role.CHECKED]
     if in_same_overlay := [other for other in old if other.overlay == step.overlay]:
         return updates.predecessor(step, in_same_overlay, [other for other in new if other.overlay == step.overlay])
-    return updates.predecessor(step, [other for other in old if _may_update(step, other, new)], new)
-
-
-def _may_update(step: Step, old: Step, new: Sequence[Step]) -> bool:
-    """Return whether a manifest may be an update of an ``old`` object that belongs to another overlay.
-
-    A plain manifest may update any object, and a plain old object may be updated from any overlay. Otherwise the object
-    must have moved: its old overlay no longer defines it (``new`` has its current manifests), and the same HelmRelease
-    or Application deploys both versions.
-    """
-    if step.overlay.is_plain or old.overlay == NO_OVERLAY:
-        return True
-    if any(other.overlay == old.overlay for other in new):
-        return False
-    release = _release_name(step)
-    return release != "" and release == _release_name(old) and old.overlay.variant == step.overlay.variant
-
-
-def _release_name(step: Step) -> str:
-    """Return the name of the HelmRelease or the Application that deploys an object, or else ""."""
-    owner = step.document.owner
-    return display_name(owner.value) if owner and step.document.origin.tool is not Tool.KUSTOMIZE_CONTROLLER else ""
+    candidates = [other for other in old if step.overlay.is_plain or other.overlay == NO_OVERLAY]
+    return updates.predecessor(step, candidates, new)
 
 
 def _overlays_by_cluster(checked: dict[Overlay, list[Step]], existing: Collection[Overlay]) -> list[list[Overlay]]:

@@ -2,7 +2,7 @@
 
 ``current`` has the manifests to check, and ``existing`` the earlier state that ``--against`` names. The *base* is that
 state if it is a git revision. Something is *unrendered* if it deploys objects that crdkit could not produce, such as a
-HelmRelease whose chart was not downloaded.
+HelmRelease, or a chart whose dependency was not downloaded.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ def _rendered(
     must_render = True
     for kube in sorted(set(options.kube_versions)):
         if must_render:
-            reading = replace(options.reading, kube=kube, follow_releases=True)
+            reading = replace(options.reading, kube=kube, is_validation=True)
             current_reading = replace(
                 reading, is_update=bool(options.against), fail_on_unchecked=options.fail_on_unchecked
             )
@@ -162,6 +162,11 @@ def _hints(options: Options, manifests: Manifests) -> Iterator[str]:
     """Yield advice on the options that are missing or have no effect."""
     if any(entry.cause.reason is Reason.NEEDS_REMOTE for entry in manifests.unrendered):
         yield "To fetch the charts and bases that are not in the checkout, add: --allow-remote"
+    if any(entry.cause.reason is Reason.NEEDS_RENDERER for entry in manifests.unrendered):
+        yield (
+            "What the Flux or Argo CD objects deploy was not checked. Render it, and pipe it to 'crdkit validate -';"
+            " see docs/guides/gitops.md"
+        )
     kinds = {group_kind(document.value) for document in documents.objects(manifests.inputs)}
     names = {name.lower(): name for kind in sorted(kinds) for name in (kind.kind, str(kind))}
     for ignored in options.settings.ignore_kinds:

@@ -33,7 +33,6 @@ from crdkit.checkers.manifests.identity import (
 from crdkit.checkers.manifests.origin import Overlay, Tool
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.checkers.responses.results import parse_finding
-from crdkit.checkers.validate.crd_sources import json_schemas
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 
 
@@ -142,7 +141,6 @@ class Plan:
         self.kinds: dict[GroupKind, list[str]] = {}
         """The apiVersions of each built-in kind and of each kind that a CRD defines."""
         self._namespaced: dict[GroupKind, bool] = {}
-        self._without_scope: set[GroupKind] = set()
         for kind in all_kinds(kube):
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
@@ -161,10 +159,6 @@ class Plan:
                 self.parse_errors.append(parse_finding(Subject(file, number), document))
         self.steps = in_order(_params_first(steps))
 
-    def is_namespaced(self, kind: GroupKind) -> bool | None:
-        """Return whether the objects of a kind have a namespace, or None if that is not known."""
-        return None if kind in self._without_scope else self._namespaced.get(kind)
-
     def _learn_kinds(self, manifests: Iterable[JsonObject]) -> None:
         """Record the apiVersions and the scope of the kind that each CRD among some manifests defines."""
         for crd in filter(is_crd, manifests):
@@ -172,8 +166,6 @@ class Plan:
             if kind.kind:
                 self.kinds[kind] = served_versions(crd)
                 self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
-                if json_schemas.is_converted(crd):
-                    self._without_scope.add(kind)
 
     def _library_crds(
         self, library: CRDLibrary, items: Sequence[Input], kube: KubeVersion
@@ -198,7 +190,7 @@ class Plan:
                 yield Role.CATALOG if from_catalog else Role.EXISTING, item
 
     def _step(self, document: Document, role: Role, file: str, number: int) -> Step:
-        """Return the step for a manifest. If a known tool deploys it, a cluster-scoped object loses its namespace.
+        """Return the step for a manifest. A cluster-scoped object of a chart loses its namespace.
 
         An object that was rendered with placeholders gets the stage of a dry run, so that it affects no other object.
         So does a LimitRange with a variable such as ``max: ${LIMIT}``. If a policy needs such an object as its

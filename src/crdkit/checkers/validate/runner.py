@@ -5,7 +5,7 @@ policies. Context is stored, and all other objects are dry runs. A step for an o
 stored (`Runner._add_existing`). This is what happens to a manifest of the input (`Runner._check`):
 
 1. `_skip_reason`: it is skipped if it cannot be checked, for example because its CRD is missing.
-2. `_prepared`: if it is an update, the old and the new manifest are adjusted to what the cluster would see.
+2. `_prepared`: if it is an update, the variables in the old manifest get values.
 3. `Sender.validate`: it is sent as its deploy tool would send it, with guesses for its unknown values.
 4. `assumptions.uncertain_errors`: the errors that may be due to an assumption of crdkit's are picked out.
 5. `_add_findings` and `_add_advice`: the response becomes findings, in which the uncertain errors are warnings.
@@ -27,11 +27,10 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_versions
-from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds
-from crdkit.checkers.validate import assumptions, delivery, gate_hints, updates
+from crdkit.checkers.validate import assumptions, delivery, gate_hints
 from crdkit.checkers.validate.crd_sources import json_schemas
 from crdkit.checkers.validate.plan import Plan, Role, Step, is_test_file, missing_identity_field
 from crdkit.checkers.validate.sender import Sender
@@ -39,7 +38,6 @@ from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.unknown_values import placeholders
 
 _CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
-_USE_SERVER_SIDE: Final = "Argo CD can apply a large object with the sync option ServerSideApply=true."
 _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
 
 
@@ -105,7 +103,7 @@ class Runner:
         if old and step.document.is_create_only and step.role is Role.CHECKED and step.is_context:
             await self._check_create_only(step, old, report)
             return
-        prepared = await self._prepared(step, old, report) if old else step
+        prepared = await self._prepared(step)
         outcome = await self._sender.validate(prepared, store=self._must_store(step))
         if step.document.is_approximate:
             outcome = outcome._replace(result=assumptions.without_placeholder_errors(step.document, outcome.result))
@@ -141,22 +139,13 @@ class Runner:
             report.findings.append(step.finding(mistake[0], f"{cause} ({mistake[1]})"))
         return cause
 
-    async def _prepared(self, step: Step, old: Document, report: Report) -> Step:
-        """Return the step for an update, with both of its manifests as the cluster would see them.
-
-        The new manifest gets the old values of the fields that Argo CD ignores. The previous manifest gets a guess
-        for each variable without a value, because the server would not store ``replicas: ${COUNT}``. If a jq
-        filter may select a changed field, the object is recorded in ``report`` as checked in part.
-        """
+    async def _prepared(self, step: Step) -> Step:
+        """Return a step with a guess for each variable in its old manifest, which could not be stored otherwise."""
         previous = step.previous
-        if previous and (previous.unresolved or variables.may_have_variables(previous)):
-            as_create = await self._sender.validate(step._replace(document=previous, previous=None))
-            previous = replace(previous, value=as_create.guessed or previous.value)
-        document = updates.with_ignored_fields(step.document, old.value)
-        for assumption in updates.jq_assumptions(document, old.value):
-            document = replace(document, assumptions=(*document.assumptions, assumption))
-            report.add_partial(step.subject, assumption.cause)
-        return step._replace(document=document, previous=previous)
+        if not (previous and (previous.unresolved or variables.may_have_variables(previous))):
+            return step
+        as_create = await self._sender.validate(step._replace(document=previous, previous=None))
+        return step._replace(previous=replace(previous, value=as_create.guessed or previous.value))
 
     def _must_store(self, step: Step) -> bool:
         """Return whether a manifest is stored and not a dry run. Of several for one context object, the last is."""
@@ -198,14 +187,10 @@ class Runner:
 
     def _add_advice(self, step: Step, result: ValidationResult, report: Report) -> None:
         """Point out an object that is too large for client-side apply, and errors that may be a catalog's fault."""
-        way = self._sender.delivery_of(step)
         is_method_unknown = delivery.is_method_unknown(step.document, self._settings.deployer)
         if result.accepted and is_method_unknown and delivery.is_too_large_to_apply(step):
             message = f"too large for client-side apply: annotations may not be more than {ANNOTATIONS_LIMIT} bytes"
             report.findings.append(step.finding(ROOT, f"{message} (choose a method with --method)"))
-        is_client_side_in_argo = way.tool is Tool.ARGO_CD and way.deployer.method is Method.CLIENT_SIDE
-        if result.errors and is_client_side_in_argo and delivery.is_too_large_to_apply(step):
-            report.add_hint(_USE_SERVER_SIDE)
         if (result.errors or result.unknown_fields) and step.key.group_kind in self._catalog:
             report.add_hint(_CATALOG_DIFFERS)
 

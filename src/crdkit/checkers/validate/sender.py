@@ -9,7 +9,6 @@ old versions. Nothing here writes to a report.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -20,7 +19,6 @@ from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind
-from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Subject
 from crdkit.checkers.responses import unknown_kinds
 from crdkit.checkers.validate import delivery, pods, updates
@@ -54,10 +52,10 @@ class Sender:
         existing = self.existing.get(step.key)
         return step.previous or (existing.document if existing else None)
 
-    def delivery_of(self, step: Step) -> delivery.Delivery:
+    def delivery_of(self, step: Step) -> DeployClient:
         """Return the method and the field manager with which a step's manifest is sent."""
         if step.role is Role.CONTEXT:  # Its tool's method is checked in the batch in which it is a checked step.
-            return delivery.Delivery(DEFAULT_DEPLOYER)
+            return DEFAULT_DEPLOYER
         return delivery.of(step.document, self._settings.deployer)
 
     async def validate(self, step: Step, *, store: bool = False) -> placeholders.Outcome:
@@ -78,19 +76,15 @@ class Sender:
         return outcome._replace(update_problem=problem)
 
     async def _deliver(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
-        """Send a manifest as its deploy tool would, and add the errors that the tool itself would raise."""
-        way = self.delivery_of(step)
-        prepared = way.prepared(manifest)
-        result = await self.apply(step, prepared, way.deployer, store=store)
-        if result.code == 500 and way.tool is not Tool.UNKNOWN:
+        """Send a manifest as its deploy tool would."""
+        deployer = self.delivery_of(step)
+        result = await self.apply(step, manifest, deployer, store=store)
+        if result.code == 500 and deployer not in (self._settings.deployer, DEFAULT_DEPLOYER):
             # Server-side apply responds so to an object that does not fit its schema, and gives no field paths.
             # A plain create or update reports every error with its path.
-            plain = await self.apply(step, prepared, DEFAULT_DEPLOYER, store=store)
+            plain = await self.apply(step, manifest, DEFAULT_DEPLOYER, store=store)
             if plain.errors or plain.unknown_fields:
-                result = plain
-        is_namespaced = bool(self._plan.is_namespaced(step.key.group_kind))
-        if errors := list(way.errors(step.document, prepared, is_namespaced=is_namespaced)):
-            return replace(result, object=None, errors=[*errors, *result.errors])
+                return plain
         return result
 
     async def apply(self, step: Step, manifest: JsonObject, deployer: DeployClient, *, store: bool) -> ValidationResult:
@@ -172,5 +166,5 @@ class Sender:
         that the new manifest lacks. Other methods are not used for the old version, since their own restrictions,
         such as the size limit of client-side apply, concern only the new manifest.
         """
-        deployer = self.delivery_of(step).deployer
+        deployer = self.delivery_of(step)
         return deployer if deployer.method is Method.SERVER_SIDE else DEFAULT_DEPLOYER

@@ -2,33 +2,26 @@
 
 Only an update can violate an immutable field or a transition rule. To avoid false errors, a manifest is validated as a
 create if its tool would not update the old object (`is_created`), or if the old object may not be its earlier version
-(`predecessor`). `expanded` and `with_ignored_fields` account for what a cluster or a tool changes.
+(`predecessor`). `expanded` accounts for what a cluster changes.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from dataclasses import replace
 from itertools import takewhile
 from pathlib import PurePath
 from typing import Final
 
 from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
-from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
-from crdkit.apimachinery.patch.json_patch import split_pointer
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, string_at, value_at
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import group_kind
-from crdkit.checkers.manifests.origin import Assumption, Tool
-from crdkit.checkers.report.unchecked import Reason, Unchecked
+from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.validate.plan import Step
 
 _SYNC_OPTIONS: Final = "argocd.argoproj.io/sync-options"
-_JQ_STEP: Final = re.compile(r'\.([A-Za-z_]\w*+)|\.?\["([^"]*+)"\]|\."([^"]*+)"|\.?\[([0-9]*+)\]')
-"""One step of a jq path: ``.name``, ``["name"]``, ``."name"``, ``[0]`` or ``[]``."""
 _MAX_TTL_SECONDS: Final = 7 * 24 * 60 * 60
 """A Job with at most this ``ttlSecondsAfterFinished``, a week, is assumed to be gone by the next deployment.
 
@@ -45,31 +38,21 @@ _NOT_UPDATED: Final = {
     "kustomize.toolkit.fluxcd.io/ssa": ("ifnotpresent", "ignore"),
 }
 """The labels and annotations, with their values, that make a tool leave an existing object alone or recreate it."""
-_HONORED: Final = {
-    Tool.KUSTOMIZE_CONTROLLER: ("kustomize.toolkit.fluxcd.io/",),
-    Tool.HELM: ("helm.sh/",),
-    Tool.HELM_CONTROLLER: ("helm.sh/",),
-    Tool.ARGO_CD: ("argocd.argoproj.io/", "helm.sh/"),
-}
-"""The prefixes of the labels and annotations that each tool acts on. For any other tool, all of them count."""
 
 
 def settings(document: Document, name: str) -> set[str]:
     """Return the comma-separated values of a label or an annotation, in lower case, if the object's tool acts on it.
 
-    For example, ``helm.sh/hook`` has no values for an object that a Flux Kustomization deploys. The sync options
-    include those that the object's Application or Flux object sets for all of its objects.
+    Helm acts only on its own. If the tool is not known, those of all tools count.
     """
-    texts = []
-    if name.startswith(_HONORED.get(document.origin.tool, "")):
-        texts += [string_at(document.value, "metadata", field, name) for field in ("annotations", "labels")]
-    if name == _SYNC_OPTIONS:
-        texts += document.origin.sync_options
+    if document.origin.tool is Tool.HELM and not name.startswith("helm.sh/"):
+        return set()
+    texts = [string_at(document.value, "metadata", field, name) for field in ("annotations", "labels")]
     return {word.strip().lower() for text in texts for word in text.split(",")} - {""}
 
 
 def sync_options(document: Document) -> set[str]:
-    """Return the options with which an object is applied, in lower case and in the terms of Argo CD."""
+    """Return the options in an object's annotation for Argo CD, such as ``serversideapply=true``, in lower case."""
     return settings(document, _SYNC_OPTIONS)
 
 
@@ -112,96 +95,6 @@ def expanded(old: JsonObject, new: JsonObject) -> JsonObject:
     return old
 
 
-def with_ignored_fields(document: Document, old: JsonObject) -> Document:
-    """Return a manifest with the ``old`` values in the fields that its Application's ``ignoreDifferences`` lists.
-
-    Argo CD sends this if the sync option ``RespectIgnoreDifferences=true`` is set. A jq expression counts only if it is
-    a plain path. `jq_assumptions` deals with the other expressions.
-    """
-    value = document.value
-    for entry in _ignored_differences(document):
-        paths = [split_pointer(str(pointer)) for pointer in items_at(entry, "jsonPointers")]
-        for expression in items_at(entry, "jqPathExpressions"):
-            path, rest = _split_jq(str(expression))
-            if not rest:
-                paths.append(path)
-        for path in filter(None, paths):
-            value = _with_old_value(value, old, path)
-    return document if value is document.value else replace(document, value=value)
-
-
-def jq_assumptions(document: Document, old: JsonObject) -> Iterator[Assumption]:
-    """Yield the assumption that a jq expression selects nothing, for each one that is more than a path.
-
-    The alternative is that the expression selects everything below the path with which it begins: all ports, for
-    ``.spec.ports[] | select(.port == 80)``. An expression with a second path before its first pipe, such as
-    ``.spec.replicas, .spec.selector``, may select the whole object. If the alternative equals the manifest, nothing
-    needs to be assumed.
-    """
-    for entry in _ignored_differences(document):
-        for expression in map(str, items_at(entry, "jqPathExpressions")):
-            path, rest = _split_jq(expression)
-            if not rest:
-                continue
-            before_pipe = rest.partition("|")[0]
-            if "," in before_pipe or "//" in before_pipe:
-                path = []
-            alternative = _with_old_value(document.value, old, path)
-            if alternative != document.value:
-                yield Assumption(Unchecked(Reason.UNSUPPORTED, f"the jq expression {expression}"), alternative)
-
-
-def _ignored_differences(document: Document) -> list[Json]:
-    """Return the entries of an Application's ``ignoreDifferences`` that Argo CD respects when it syncs a manifest."""
-    if not document.owner or "respectignoredifferences=true" not in sync_options(document):
-        return []
-    entries = items_at(document.owner.value, "spec", "ignoreDifferences")
-    return [entry for entry in entries if _is_selected(document.value, entry)]
-
-
-def _is_selected(manifest: JsonObject, entry: Json) -> bool:
-    """Return whether an entry of ``ignoreDifferences`` applies to a manifest, by group, kind, name and namespace."""
-    group, kind = group_kind(manifest)
-    types = (string_at(entry, "group"), group), (string_at(entry, "kind"), kind)
-    names = (string_at(entry, field) in ("", string_at(manifest, "metadata", field)) for field in ("name", "namespace"))
-    return all(pattern in ("*", text) for pattern, text in types) and all(names)
-
-
-def _split_jq(expression: str) -> tuple[list[str], str]:
-    """Return the keys and indexes with which a jq expression begins, and the rest of the expression.
-
-    An empty key stands for all items. For example, ``.spec.ports[]? | select(.port == 80)`` gives the path
-    ``["spec", "ports", ""]`` and the rest ``| select(.port == 80)``.
-    """
-    text = expression.strip().replace("?", "")
-    path = []
-    position = 0
-    while step := _JQ_STEP.match(text, position):
-        path.append(next(group for group in step.groups() if group is not None))
-        position = step.end()
-    return path, text[position:].strip()
-
-
-def _with_old_value(new: Json, old: Json, path: Sequence[str]) -> Json:
-    """Return ``new`` with the value that ``old`` has at a path, or without the field if ``old`` lacks it.
-
-    In the path, a number can be an index or a key, and an empty string selects all items of a list.
-    """
-    if not path:
-        return old
-    key, *rest = path
-    if isinstance(new, list) and isinstance(old, list):
-        selected = [index for index in range(min(len(new), len(old))) if key in ("", str(index))]
-        return [
-            _with_old_value(item, old[index], rest) if index in selected else item for index, item in enumerate(new)
-        ]
-    if not (isinstance(new, dict) and isinstance(old, dict)):
-        return new
-    if key in old and (key in new or not rest):
-        return new | {key: _with_old_value(new.get(key), old[key], rest)}
-    return new if rest else {name: item for name, item in new.items() if name != key}
-
-
 def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[Step]) -> Document | None:
     """Return the old version against which a manifest is validated as an update, or None for a create.
 
@@ -224,7 +117,7 @@ def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[St
     # A release that has not changed is not upgraded, so the random values of its chart stay as they are. The manifest
     # is therefore its own old version.
     is_same_release = bool(new.release_digest) and new.release_digest == old.release_digest
-    return new if is_same_release and _post_rendering(new) == _post_rendering(old) else old
+    return new if is_same_release else old
 
 
 def _is_gone(old: Document) -> bool:
@@ -241,18 +134,9 @@ def _is_gone(old: Document) -> bool:
 def _lacks_values(document: Document) -> bool:
     """Return whether an object has an assumption without an alternative.
 
-    That is so if its chart takes values from a Secret that only the cluster has, for example.
+    That is so if its chart requires a value that no file supplies, for example.
     """
     return any(assumption.alternative is None for assumption in document.assumptions)
-
-
-def _post_rendering(document: Document) -> list[Json]:
-    """Return the settings with which an object's HelmRelease changes the output of Helm.
-
-    If they have changed, the object may differ from its old version although the release has not changed.
-    """
-    owner = document.owner.value if document.owner else {}
-    return [value_at(owner, "spec", name) for name in ("postRenderers", "commonMetadata")]
 
 
 def _likeness(new: Step, old: Step) -> tuple[int, bool, bool]:

@@ -16,7 +16,7 @@ from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate import batches, overlays
 from crdkit.checkers.validate.crd_sources.library import CATALOG_HINT, CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
-from crdkit.checkers.validate.relations import definitions, hook_order, projects, references
+from crdkit.checkers.validate.relations import definitions, hook_order
 from crdkit.checkers.validate.runner import Runner
 from crdkit.checkers.validate.settings import Settings
 
@@ -43,7 +43,7 @@ def validate(
     progress.begin(f"Checking on {settings.kube}", len(parts) if is_parallel else len(inputs))
     advance = (NO_PROGRESS if is_parallel else progress).advance
     tasks = [partial(_run_batch, batch, plan, settings, advance) for batch in parts]
-    report = Report([*plan.parse_errors, *_findings_between_objects(plan, steps, settings)])
+    report = Report([*plan.parse_errors, *_findings_between_objects(steps, settings)])
     for part in parallel.run_all(tasks, settings.jobs, progress if is_parallel else NO_PROGRESS, at_once=True):
         report.findings += part.findings
         report.checked += part.checked
@@ -68,19 +68,14 @@ def validate(
     return report
 
 
-def _findings_between_objects(plan: Plan, steps: Sequence[Step], settings: Settings) -> Iterator[Finding]:
+def _findings_between_objects(steps: Sequence[Step], settings: Settings) -> Iterator[Finding]:
     """Yield the findings that no single request to a server would show."""
     exact = [step for step in steps if not step.document.is_approximate]  # A placeholder can leave a name empty.
-    current = [step for step in exact if step.role is Role.CHECKED]
     not_ignored = [step for step in exact if not settings.ignores(step.key.group_kind)]
     checked = [step for step in not_ignored if step.role is Role.CHECKED]
     yield from definitions.repeated(not_ignored, is_one_cluster=False)
     yield from definitions.installed_too_early(exact, checked)
     yield from hook_order.findings(not_ignored)
-    # These two include ignored kinds. A user may ignore Applications for lack of their CRD, and what an Application
-    # deploys is still checked.
-    yield from references.findings(current)
-    yield from projects.findings(current, plan.is_namespaced)
     for step in exact:
         if step.role is Role.EXISTING and (field := missing_identity_field(step.document.value)):
             yield step.finding(field, f"existing object ignored: {field} is missing or not a string")

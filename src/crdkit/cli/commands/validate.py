@@ -47,8 +47,7 @@ from crdkit.cli import inputs, options, reporting
     type=click.Choice([method.value for method in Method]),
     default=DEFAULT_DEPLOYER.method.value,
     show_default=True,
-    help="How you apply the manifests: with kubectl create, client-side apply or server-side apply. Objects that Flux"
-    " or Argo CD deploys always use that tool's method.",
+    help="How you apply the manifests: with kubectl create, client-side apply or server-side apply.",
 )
 @click.option(
     "--field-manager",
@@ -75,11 +74,10 @@ def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, REVISION:PATH, or - for
-    standard input. Kustomizations, Helm charts, Flux HelmReleases, and Argo CD Applications and ApplicationSets are
-    rendered. CRDs and admission policies in the input apply to the other objects, even to those that come before them.
+    standard input. Kustomizations and Helm charts are rendered. CRDs and admission policies in the input apply to the
+    other objects, even to those that come before them.
 
-    Following Flux and Argo CD objects is experimental: it rests on heuristics, and any minor release can change its
-    findings. In six repositories that were new to it, 5 of 6 errors were true.
+    To check what Flux or Argo CD deploys, pipe the output of a renderer such as flux build to this command.
 
     Exits with 1 if a finding reaches the --fail-on severity, 2 if nothing could be checked, and otherwise 0.
     """

@@ -17,9 +17,9 @@ from crdkit.apimachinery.scheme.kinds import MUTATING_WEBHOOKS, VALIDATING_WEBHO
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import STDIN, Document, Input
+from crdkit.checkers.manifests.files import KUSTOMIZATION_NAMES
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind, object_key
 from crdkit.checkers.manifests.origin import PLAIN, Overlay, Tool
-from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
 from crdkit.checkers.manifests.result import Manifests
 
 _NAMESPACE: Final = GroupKind("", "Namespace")
@@ -85,7 +85,9 @@ def in_path_order(inputs: Sequence[Input], paths: Sequence[str]) -> list[Input]:
     @cache
     def path_index(file: str, overlay: Overlay) -> int:
         # The file of an overlay's object may be in a base, outside the path that was named.
-        entry_points = [] if overlay.is_plain else [Path(overlay.path, name) for name in (*FILE_NAMES, "Chart.yaml")]
+        entry_points = (
+            [] if overlay.is_plain else [Path(overlay.path, name) for name in (*KUSTOMIZATION_NAMES, "Chart.yaml")]
+        )
         for place in map(Path.resolve, (*entry_points, Path(file), Path(file).parent)):
             if indexes := [roots[root] for root in (place, *place.parents) if root in roots]:
                 return min(indexes)

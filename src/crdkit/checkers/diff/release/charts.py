@@ -23,8 +23,8 @@ from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.manifests import files, git, sources
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.hooks import HOOK
-from crdkit.checkers.manifests.renderers.helm.charts import CHART
 from crdkit.checkers.manifests.renderers.helm.installed_crds import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 
 _RESOURCE_POLICY: Final = "helm.sh/resource-policy"

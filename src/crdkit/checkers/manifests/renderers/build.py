@@ -1,22 +1,21 @@
-"""Defines `Build`, which describes a chart, a kustomization or plain manifests to render, and its `Outcome`.
+"""Defines `Build`, which describes one plain manifest, kustomization or chart, and how to get its objects.
 
-A build is only data. `ReadyBuild` and `FailedBuild` need no program. The packages `helm` and `kustomize` define the
-subclasses that do.
+`Build` itself is for objects that need no program. The packages `helm` and `kustomize` each have a subclass.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import NamedTuple, TypeAlias
+from typing import ClassVar, NamedTuple
 
-from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.records import record
-from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, DocumentText, Input
 from crdkit.checkers.manifests.origin import PLAIN, Origin
-from crdkit.checkers.report.unchecked import Reason, Unchecked
+from crdkit.checkers.manifests.tree import RenderedChart, Tree
+from crdkit.checkers.report.unchecked import NotChecked, Unchecked
 
 
 class CertainFailure(DocumentError):
@@ -30,64 +29,55 @@ class Output(NamedTuple):
     unchecked: Sequence[Unchecked] = ()
 
 
-Outcome: TypeAlias = Output | DocumentError | Unchecked
-"""The output of a build, the error with which it failed, or the reason why it could not be rendered."""
-
-
 @record(kw_only=True)
 class Build:
-    """The fields that all types of build share."""
+    """A set of files that yields objects. Without a program, the result is known already: ``inputs`` or ``failure``."""
+
+    runs_program: ClassVar[bool] = False
 
     file: Path
     """The file against which a failure is reported."""
     sources: Sequence[Path] = ()
     """The files that the build uses. Any that are not in `Tree.listing` must have passed `Checkout.check`."""
-    ignored: Sequence[Path] = ()
-    """The files that Flux or Argo CD sees and leaves out, and which therefore get no build of their own."""
+    chart_files: Sequence[Path] = ()
+    """All files of the charts that the build renders. A template counts as used only if it yields an object."""
+    chart: RenderedChart | None = None
+    """The chart, if the build runs Helm and not kustomize."""
     origin: Origin = PLAIN
     """The origin of every object of the build."""
-    owner: Document | None = None
-    """The Flux or Argo CD object that deploys the objects."""
-    is_fallback: bool = False
-    """Whether the build is dropped if Flux or Argo CD turns out to deploy ``file``."""
     unchecked: Sequence[Unchecked] = ()
     """The reasons, known before rendering, why the output will lack objects."""
     assumption: Unchecked | None = None
     """The reason, if any, why a failure of the build or an error in its objects may not occur in a cluster."""
+    inputs: Sequence[Input] = ()
+    failure: DocumentError | Unchecked | None = None
 
-    @property
-    def is_unused(self) -> bool:
-        """Whether the objects are probably not deployed, for example because they are test data."""
-        return self.assumption is not None and self.assumption.reason is Reason.NOT_DEPLOYED
+    def run(self, _tree: Tree, /) -> Output:
+        """Return the program's output. Raises `DocumentError` for a fault, and `NotChecked` if input is unavailable.
 
+        This may run in a forked process, where any change to the tree is lost.
+        """
+        if isinstance(self.failure, Unchecked):
+            raise NotChecked(*self.failure)
+        if self.failure:
+            raise self.failure
+        return Output()
 
-@record(kw_only=True)
-class ReadyBuild(Build):
-    """A build whose objects and parse errors are already known, such as those of a plain manifest."""
+    def locate_objects(self, _tree: Tree, _rendered: Sequence[Document], /) -> Iterable[Input]:
+        """Return the objects of the build, each with the file and the lines at which to report its findings."""
+        return self.inputs
 
-    inputs: Sequence[Input]
-
-
-@record(kw_only=True)
-class FailedBuild(Build):
-    """A build that cannot start. ``located_error`` is set if there is a better place to report that than ``file``."""
-
-    cause: DocumentError | Unchecked
-    located_error: Input | None = None
+    def locate_error(self, tree: Tree, error: DocumentError) -> Input:
+        """Return a failure of the build with the file at which to report it."""
+        return Input(tree.name(self.file), error)
 
 
 def failed_build(file: Path, sources: Sequence[Path], message: str) -> Build:
     """Return a build that only reports an error, at the first line of ``file``."""
-    return FailedBuild(file=file, sources=sources, cause=DocumentError(message, 1))
+    return Build(file=file, sources=sources, failure=DocumentError(message, 1))
 
 
-def invalid_owner(owner: Document, message: str, field: FieldPath = METADATA / "name") -> Build:
-    """Return a build that only reports an error in a Flux or Argo CD object, at the line of one of its fields."""
-    error = owner.error(field, message)
-    return FailedBuild(file=files.locate(owner.file), cause=DocumentError(message, 1), located_error=error)
-
-
-def at_line(file: str, line: int, document: Document) -> Document:
-    """Return a rendered object with all its fields attributed to one line of a file."""
-    duplicates = tuple(replace(duplicate, line=line) for duplicate in document.duplicates)
-    return replace(document, file=file, source=DocumentText(b"", line), list_path=ROOT, duplicates=duplicates)
+def at_first_line(file: str, document: Document) -> Document:
+    """Return a rendered object with all its fields attributed to the first line of a file."""
+    duplicates = tuple(replace(duplicate, line=1) for duplicate in document.duplicates)
+    return replace(document, file=file, source=DocumentText(b"", 1), list_path=ROOT, duplicates=duplicates)

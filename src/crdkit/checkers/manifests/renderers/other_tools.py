@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -15,19 +16,14 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
-from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests import documents, files, gitops
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.manifests.renderers import plain
+from crdkit.checkers.manifests.renderers.build import Build
 from crdkit.checkers.manifests.tree import Tree, Unrendered
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
-_RENDERED: Final[dict[str, tuple[str, ...]]] = {
-    "argoproj.io": ("Application", "ApplicationSet"),
-    "helm.toolkit.fluxcd.io": ("HelmRelease",),
-    "kustomize.toolkit.fluxcd.io": ("Kustomization",),
-}
-"""The kinds that deploy further objects which crdkit can render, by API group."""
 _NOT_RENDERED: Final[dict[str, tuple[str, ...]]] = {
     "addons.cluster.x-k8s.io": ("ClusterResourceSet", "HelmChartProxy"),
     "config.projectsveltos.io": ("ClusterProfile", "Profile"),
@@ -48,7 +44,7 @@ _NOT_RENDERED: Final[dict[str, tuple[str, ...]]] = {
     "template.openshift.io": ("Template",),
     "work.open-cluster-management.io": ("ManifestWork",),
 }
-"""The kinds that deploy further objects which crdkit cannot render, by API group."""
+"""The kinds that deploy further objects, by API group. Those of Flux and Argo CD are in `gitops.KINDS`."""
 
 
 class _TestTool(NamedTuple):
@@ -74,7 +70,8 @@ _TEST_TOOLS: Final = {
     "kuttl.dev": _TestTool("KUTTL", ("testDirs", "apply", "assert", "error"), ("TestStep", "TestAssert"), "[0-9]*-*"),
 }
 """The test tools, by the API group of their definitions."""
-_TEST_DATA: Final = ("testdata", "fixtures", "test/data", "tests/data")
+_TEST_DATA: Final = ("/testdata", "/fixtures", "/test/data", "/tests/data")
+_TEST_DATA_CAUSE: Final = Unchecked(Reason.NOT_DEPLOYED, "it is test data")
 _HELMFILE_CAUSE: Final = Unchecked(Reason.UNSUPPORTED, "helmfile")
 _TEMPLATE: Final = re.compile(rb"\{\{|\{%")
 _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
@@ -83,8 +80,7 @@ _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
 def skip_inputs(tree: Tree, paths: Sequence[Path]) -> set[Path]:
     """Record the input files of other tools as skipped, and return them. A file that the user named is not skipped.
 
-    Also record helmfiles as unrendered, and the directories of test data below a named path as probably not deployed.
-    Test data is still checked, but the errors of its fallback builds, which nothing else asks for, are warnings.
+    Also record helmfiles as unrendered.
     """
     contents = {path: tree.content(path) for path in paths if str(path) != documents.STDIN}
     skipped: set[Path] = set()
@@ -96,11 +92,22 @@ def skip_inputs(tree: Tree, paths: Sequence[Path]) -> set[Path]:
     for name in tree.listing.skipped:
         if "helmfile" in name and name.endswith(".gotmpl") and "values" not in Path(name).name:
             tree.coverage.unrendered.append(Unrendered(name, "helmfile", _HELMFILE_CAUSE))
-    for directory in {parent for path in tree.listing.found for parent in path.parents}:
-        is_below_named = not tree.named.isdisjoint(directory.parents) and directory not in tree.named
-        if is_below_named and any(map(directory.match, _TEST_DATA)):
-            tree.coverage.uncertain[directory] = Unchecked(Reason.NOT_DEPLOYED, "it is test data")
     return skipped
+
+
+def with_test_data_assumption(tree: Tree, build: Build) -> Build:
+    """Return a build with the assumption that it is not deployed, if it is in a directory such as ``testdata``.
+
+    Test data is still checked, but its errors are warnings. Only the directories below the named path count.
+    """
+    if build.assumption:
+        return build
+    is_test_data = False
+    for place in (build.file, *build.file.parents):
+        if place in tree.named:
+            return replace(build, assumption=_TEST_DATA_CAUSE) if is_test_data else build
+        is_test_data = is_test_data or place.as_posix().endswith(_TEST_DATA)
+    return build
 
 
 def _template_inputs(tree: Tree, path: Path, content: bytes) -> Iterator[_Inputs]:
@@ -170,15 +177,13 @@ def is_base_of_bundle(manifest: JsonObject) -> bool:
     return is_csv and value_at(manifest, "spec", "install", "strategy") == ""
 
 
-def unrendered(inputs: Iterable[Input], *, were_followed: bool = False) -> list[Unrendered]:
-    """Return an entry for each object that deploys others which were not rendered.
-
-    ``were_followed`` says that the caller has handled the objects of Flux and Argo CD, which are then left out.
-    """
-    tables = [_NOT_RENDERED] if were_followed else [_NOT_RENDERED, _RENDERED]
+def unrendered(inputs: Iterable[Input]) -> list[Unrendered]:
+    """Return an entry for each object that deploys others, which crdkit does not render."""
     found = []
     for document in documents.objects(inputs):
         group, kind = group_kind(document.value)
-        if any(kind in table.get(group, ()) for table in tables) and not is_base_of_bundle(document.value):
+        if gitops.deploys_others(document.value):
+            found.append(Unrendered.of(document, Unchecked(Reason.NEEDS_RENDERER)))
+        elif kind in _NOT_RENDERED.get(group, ()) and not is_base_of_bundle(document.value):
             found.append(Unrendered.of(document, Unchecked(Reason.UNSUPPORTED, kind)))
     return found

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable
 from contextlib import suppress
@@ -21,11 +22,11 @@ from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import Document, NoInput, ScanResult
+from crdkit.checkers.manifests.git_repository import GitError, GitRepository, NoRepository
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
 from crdkit.checkers.manifests.origin import PLAIN, Origin
-from crdkit.checkers.manifests.renderers import repositories
-from crdkit.checkers.manifests.renderers.build import Build, ReadyBuild
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.renderers.build import Build
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
@@ -36,12 +37,12 @@ _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
 def plan(tree: Tree, path: Path, origin: Origin = PLAIN) -> Build:
-    """Return the build that reads a file as it is, which is dropped if Flux or Argo CD turns out to deploy the file.
+    """Return the build that reads a file as it is.
 
     Documents that are ytt templates are left out, unless the user named the file.
     """
     inputs = tree.read(path)
-    build = ReadyBuild(file=path, sources=[path], origin=origin, inputs=inputs, is_fallback=True)
+    build = Build(file=path, sources=[path], origin=origin, inputs=inputs)
     if path in tree.named or str(path) == documents.STDIN or not _YTT_FILE.search(tree.content(path)):
         return build
     templates = _ytt_lines(tree.content(path))
@@ -152,11 +153,43 @@ def _contains_object(tree: Tree, path: Path) -> bool:
 def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
     """Return the files to search at or below a hidden path. Files that git ignores need ``fail_on_unchecked``."""
     if not tree.options.fail_on_unchecked:
-        return repositories.hidden_files(tree).get(entry, [])
+        return _hidden_files(tree).get(entry, [])
     scope = tree.listing.hidden[entry]
     if scope.is_excluded(entry):
         return []
     return (path for path in chain([entry], files.walk(entry)) if not scope.is_excluded(path))
+
+
+@once_per_tree
+def _hidden_files(tree: Tree) -> dict[Path, list[Path]]:
+    """Return the files at or below each hidden path of the input, apart from those that git ignores."""
+    hidden = tree.listing.hidden
+    candidates: set[Path] = set()
+    for checkout in {scope.checkout for scope in hidden.values()}:
+        root = files.real(checkout.root)
+        known_to_git = _known_to_git(tree, root) if checkout.is_repository else []
+        candidates.update(root / name for name in known_to_git if "/." in f"/{name}")
+        for entry, scope in hidden.items():
+            if scope.checkout == checkout and not known_to_git and not entry.is_symlink():
+                candidates.update([entry], files.walk(entry))
+    found: dict[Path, list[Path]] = {}
+    for path in sorted(filter(files.is_file, candidates)):
+        for entry in hidden.keys() & {path, *path.parents}:
+            if hidden[entry].checkout.contains(path) and not hidden[entry].is_excluded(path):
+                found.setdefault(entry, []).append(path)
+    return found
+
+
+def _known_to_git(tree: Tree, root: Path) -> list[str]:
+    """Return the relative paths of a repository's files that are not ignored, or none if git cannot list them."""
+    try:
+        output = GitRepository(root).run("ls-files", "-z", "--cached", "--others", "--exclude-standard")
+    except NoRepository:
+        return []
+    except GitError as error:
+        tree.options.notices.add(f"The ignored files of {root} are unknown: {error}")
+        return []
+    return list(filter(None, os.fsdecode(output).split("\0")))
 
 
 def is_manifest(value: JsonObject) -> bool:

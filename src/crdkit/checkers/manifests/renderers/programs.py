@@ -9,15 +9,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import field
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeAlias
-
-from typing_extensions import override
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.cache import Rendered
-from crdkit.checkers.manifests.documents import Document, DocumentError
+from crdkit.checkers.manifests.documents import Document, DocumentError, ProgramError
 from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.sandbox import access, executables, processes
@@ -55,18 +53,6 @@ _POINTER: Final = re.compile(r"&\{0x[0-9a-f]++")
 """The start of a Go struct whose first field is an address. kustomize prints a generator like this."""
 _TEMPORARY_NAME: Final = re.compile(r"(\$TMPDIR[/\\][A-Za-z_.-]*+)[0-9]++")
 """A file that Go's ``os.CreateTemp`` or ``os.MkdirTemp`` has named: a prefix and a random number."""
-
-
-class ProgramError(DocumentError):
-    """A program has failed. ``stderr`` has the lines of its message if it has rejected its input, and not crashed."""
-
-    def __init__(self, message: str, line: int, stderr: str = "") -> None:
-        super().__init__(message, line)
-        self.stderr = stderr
-
-    @override
-    def __reduce__(self) -> tuple[Any, ...]:
-        return type(self), (str(self), self.line, self.stderr)
 
 
 class WorkspacePath(NamedTuple):

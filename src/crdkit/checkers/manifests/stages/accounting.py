@@ -1,20 +1,16 @@
-"""Stage 5: collects the results of all builds, and gives a reason for each file that none of them has used."""
+"""Collects the results of all builds, and gives a reason for each file that none of them has used."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import files, submodules, variables
 from crdkit.checkers.manifests.documents import DocumentError, Input
 from crdkit.checkers.manifests.renderers import other_tools, plain
-from crdkit.checkers.manifests.renderers.flux import post_build
-from crdkit.checkers.manifests.renderers.helm.rendering import ChartBuild
-from crdkit.checkers.manifests.renderers.kustomize.builds import KustomizeBuild
 from crdkit.checkers.manifests.result import Manifests
-from crdkit.checkers.manifests.stages.attribution import BuildResult
-from crdkit.checkers.manifests.tree import RenderedChart, Tree, Unrendered
+from crdkit.checkers.manifests.stages.rendering import BuildResult
+from crdkit.checkers.manifests.tree import Tree, Unrendered
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTHER_FINDING)
@@ -24,23 +20,16 @@ _ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTH
 def account(tree: Tree, results: Sequence[BuildResult]) -> Manifests:
     """Return the objects and errors of all builds, with the files and the objects that were not checked.
 
-    ``--substitute`` is applied here, except to objects that are substituted already or whose origin rules that out, as
-    that of a standalone chart does.
+    ``--substitute`` is applied here, except to the objects of charts.
     """
     inputs = _without_repeated_errors([item for result in results for item in result.inputs])
     if tree.options.variables:
         inputs = variables.substitute_all(inputs, tree.options.variables)
     used, skipped = _used_and_skipped(tree)
     unrendered = list(dict.fromkeys(_unrendered(tree, results, inputs)))
-    manifests = Manifests(inputs, used, skipped, unrendered)
-    for result in results:
-        build = result.build
-        if isinstance(build, ChartBuild) or (isinstance(build, KustomizeBuild) and build.layout.charts):
-            manifests.depends_on_version = True
-        if isinstance(build, ChartBuild) and not (build.owner or result.has_failed):
-            name = string_at(build.release.chart.metadata, "name")
-            manifests.charts.append(RenderedChart(tree.name(build.file), name, build.origin.overlay))
-    return manifests
+    charts = [result.build.chart for result in results if result.build.chart and not result.has_failed]
+    has_charts = any(result.build.chart_files for result in results)
+    return Manifests(inputs, used, skipped, unrendered, charts, depends_on_version=has_charts)
 
 
 def _used_and_skipped(tree: Tree) -> tuple[list[str], dict[str, Unchecked]]:
@@ -66,15 +55,11 @@ def _used_and_skipped(tree: Tree) -> tuple[list[str], dict[str, Unchecked]]:
 def _unrendered(tree: Tree, results: Sequence[BuildResult], inputs: list[Input]) -> Iterator[Unrendered]:
     """Yield the objects and directories that deploy more than was rendered."""
     yield from tree.coverage.unrendered
-    yield from post_build.outdated_variables(tree)
     for result in results:
         build = result.build
         for cause in result.unchecked:
-            if build.owner:
-                yield Unrendered.of(build.owner, cause)
-            else:
-                yield Unrendered(tree.name(build.file), build.origin.label or tree.name(build.file), cause)
-    yield from other_tools.unrendered(inputs, were_followed=tree.options.render)
+            yield Unrendered(tree.name(build.file), build.origin.label or tree.name(build.file), cause)
+    yield from other_tools.unrendered(inputs)
     if tree.working_directory == files.real("."):  # False for the copy of a git revision, which has no git index.
         for path, advice in submodules.not_checked_out(tree.listing, tree.coverage.used, tree.options.notices).items():
             yield Unrendered(tree.name(path), tree.name(path), Unchecked(Reason.NO_SUBMODULE, "", advice))

@@ -1,49 +1,52 @@
-"""Stage 1: sorts the files of a tree into Helm charts, kustomizations and plain manifests."""
+"""Finds the Helm charts, kustomizations and plain manifests among the files of a tree, and returns their builds."""
 
 from __future__ import annotations
 
-from pathlib import Path
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
-from crdkit.checkers.manifests.renderers import other_tools
-from crdkit.checkers.manifests.renderers.flux.kustomizations import likely_inputs
-from crdkit.checkers.manifests.renderers.helm.charts import CHART
-from crdkit.checkers.manifests.renderers.helm.standalone import FoundCharts, find_charts
-from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
-from crdkit.checkers.manifests.renderers.kustomize.standalone import FoundKustomizations, find_kustomizations
+from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests.renderers import other_tools, plain
+from crdkit.checkers.manifests.renderers.build import Build
 from crdkit.checkers.manifests.tree import Tree
 
-MARKER_FILES: Final = frozenset({CHART, *FILE_NAMES})
-"""The names of the files that make a directory a chart or a kustomization, and that can refer to files elsewhere."""
+# ruff: noqa: PLC0415 (a renderer is imported only if a file needs it, since that is slow compared with a server's start)
 
 
-class Discovery(NamedTuple):
-    """The files of a tree, by how they are built. The input of other tools, such as helmfile, is left out."""
+class Builds(NamedTuple):
+    """The builds of a tree. Those of ``charts`` run last, since a chart can ask which CRDs the ``others`` define."""
 
-    charts: FoundCharts
-    kustomizations: FoundKustomizations
-    plain_files: list[Path]
-    flux_files: set[Path]
-    """The kustomizations and plain files that the path of a Flux Kustomization points to."""
+    others: list[Build]
+    charts: list[Build]
 
 
-def discover(tree: Tree) -> Discovery:
-    """Assign each file to a chart, another tool, a kustomization or the plain files, in that order of preference.
+def discover(tree: Tree) -> Builds:
+    """Assign each file to a chart, another tool, a kustomization or the plain manifests, in that order of preference.
 
-    If rendering is turned off, all files are plain. Raises `NoInput` if a file is unreadable.
+    The input of other tools, such as helmfile, gets no build. If rendering is turned off, all files are plain. Raises
+    `NoInput` if a file is unreadable.
     """
     paths = list(tree.listing.found)
     if not tree.options.render:
         tree.read_all(paths)
-        return Discovery(FoundCharts(), FoundKustomizations(), paths, set())
-    charts = find_charts(tree, paths)
-    paths = _without(paths, charts.files)
+        return Builds([plain.plan(tree, path) for path in paths if plain.accept(tree, path)], [])
+    charts = None
+    if any(path.name == files.CHART for path in paths):
+        from crdkit.checkers.manifests.renderers.helm.standalone import find_charts, plan_charts
+
+        charts = find_charts(tree, paths)
+        paths = [path for path in paths if path not in charts.files]
     tree.read_all(paths)  # Not earlier, since the templates of charts are not YAML.
-    flux_files = likely_inputs(tree, paths)
-    paths = _without(paths, other_tools.skip_inputs(tree, paths))
-    kustomizations = find_kustomizations(tree, paths)
-    return Discovery(charts, kustomizations, _without(paths, set(kustomizations.files)), flux_files)
+    skipped = other_tools.skip_inputs(tree, paths)
+    paths = [path for path in paths if path not in skipped]
+    written = tree.objects(*paths)
+    kustomize_builds: list[Build] = []
+    if any(path.name in files.KUSTOMIZATION_NAMES for path in paths):
+        from crdkit.checkers.manifests.renderers.kustomize.standalone import find_kustomizations, plan_kustomizations
 
-
-def _without(paths: list[Path], taken: set[Path]) -> list[Path]:
-    return [path for path in paths if path not in taken]
+        kustomizations = find_kustomizations(tree, paths)
+        kustomize_builds = list(plan_kustomizations(tree, kustomizations, written))
+        taken = set(kustomizations.files)
+        paths = [path for path in paths if path not in taken]
+    builds = [plain.plan(tree, path) for path in paths if plain.accept(tree, path)]
+    builds = [other_tools.with_test_data_assumption(tree, build) for build in (*builds, *kustomize_builds)]
+    return Builds(builds, plan_charts(tree, charts, written) if charts else [])

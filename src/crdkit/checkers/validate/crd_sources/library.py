@@ -14,7 +14,6 @@ from crdkit.checkers.manifests import crossplane, documents, files, git, loading
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_versions
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.stages.discovery import MARKER_FILES
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.crd_sources import catalog, crd_cache
 
@@ -193,7 +192,7 @@ def _collect(location: str, options: ReadOptions) -> list[_Collection]:
 
 def _needs_rendering(location: str) -> bool:
     """Return whether a location has a kustomization or a chart, whose CRDs may differ from those in its files."""
-    return any(path.name in MARKER_FILES for path in files.Listing([location]).found)
+    return any(path.name in files.MARKER_FILES for path in files.Listing([location]).found)
 
 
 def _identity(item: Input) -> tuple[str, int, GroupKind | None]:

@@ -63,7 +63,7 @@ def installed_too_early(steps: Sequence[Step], checked: Sequence[Step]) -> Itera
     crds_by_kind = grouped(all_crds, lambda step: defined_kind(step.document.value))
     for step in checked:
         document = step.document
-        if document.origin.tool not in (Tool.HELM, Tool.HELM_CONTROLLER) or updates.is_hook(document):
+        if document.origin.tool is not Tool.HELM or updates.is_hook(document):
             continue
         crds = crds_by_kind.get(step.key.group_kind, [])
         own = [crd.document for crd in crds if crd.document.origin == document.origin]

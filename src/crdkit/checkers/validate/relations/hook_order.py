@@ -1,8 +1,8 @@
 """Finds the hooks that need an object of their own release at a time when that object does not exist.
 
-A *release* is the objects of a chart, a HelmRelease or an Application. Its *schedule* says when each of them is created
-during an install, an upgrade or a sync. Helm and Argo CD wait for a hook that is a Job or a Pod, so it never gets an
-object that comes later. An object that the release does not define is assumed to exist.
+A *release* is the objects of a chart. Its *schedule* says when each of them is created during an install or an upgrade.
+Helm waits for a hook that is a Job or a Pod, so such a hook never gets an object that comes later. An object that the
+release does not define is assumed to exist.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
-from crdkit.apimachinery.meta.values import string_at, value_at
+from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
@@ -47,24 +47,17 @@ class _Creation(NamedTuple):
     """Whether the object is deleted at the end of its phase."""
 
 
-_TOOLS: Final = (Tool.CHART, Tool.HELM, Tool.HELM_CONTROLLER, Tool.ARGO_CD)
 _CRD: Final = GroupKind("apiextensions.k8s.io", "CustomResourceDefinition")
 _POD_SPECS: Final = {GroupKind("", "Pod"): SPEC, GroupKind("batch", "Job"): SPEC / "template" / "spec"}
 _WORKLOAD_POD_SPECS: Final = _POD_SPECS | {
     kind: workloads.template_path(kind.kind) / "spec" for kind in workloads.CONTROLLERS
 }
 _INITIAL_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
-_ARGO_PHASES: Final = (
-    ("PreSync", _Phase.PRE, {"presync", "pre-install", "pre-upgrade"}),
-    ("Sync", _Phase.MAIN, {"sync"}),
-    ("PostSync", _Phase.POST, {"postsync", "post-install", "post-upgrade"}),
-)
-"""The phases of a sync, each with the hook types of Argo CD and of Helm that run in it."""
 
 
 def findings(steps: Sequence[Step]) -> Iterator[Finding]:
     """Yield a finding for each object that a hook lacks because of the order in which its release is applied."""
-    deployed = [step for step in steps if step.role is Role.CHECKED and step.document.origin.tool in _TOOLS]
+    deployed = [step for step in steps if step.role is Role.CHECKED and step.document.origin.tool is not Tool.UNKNOWN]
     deployed.sort(key=_output_order)
     releases = grouped(deployed, lambda step: (step.overlay, step.document.origin.label)).values()
     with_hooks = [release for release in releases if any(updates.is_hook(step.document) for step in release)]
@@ -82,7 +75,6 @@ def _output_order(step: Step) -> tuple[int, int]:
 
 def _release_findings(release: Sequence[Step], others: Sequence[Step]) -> Iterator[Finding]:
     """Yield the findings of one release. ``others`` are the versions of its objects that exist beforehand."""
-    document = release[0].document
     old = [step for step in others if step.role is Role.EXISTING and _is_from_release(step.document)]
     old_subjects = {step.subject for step in old}
     foreign = {_target(step) for step in others if step.subject not in old_subjects}
@@ -90,10 +82,8 @@ def _release_findings(release: Sequence[Step], others: Sequence[Step]) -> Iterat
     if not old:
         yield from on_install
         return
-    on_upgrade = []
-    if not (document.owner and value_at(document.owner.value, "spec", "upgrade", "disableHooks") is True):
-        remaining = {_target(step) for step in old if not hooks.is_temporary(step.document)}
-        on_upgrade = list(_missing(release, "upgrade", foreign | remaining))
+    remaining = {_target(step) for step in old if not hooks.is_temporary(step.document)}
+    on_upgrade = list(_missing(release, "upgrade", foreign | remaining))
     yield from on_upgrade
     if not on_upgrade:
         for finding in on_install:
@@ -119,13 +109,12 @@ def _exists_before(other: Step, own: Step) -> bool:
 def _is_from_release(old: Document) -> bool:
     """Return whether an existing object was rendered as part of a release, or was installed in a cluster by Helm."""
     release_name = string_at(old.value, "metadata", "annotations", "meta.helm.sh/release-name")
-    return old.origin.tool in _TOOLS or bool(release_name)
+    return old.origin.tool is not Tool.UNKNOWN or bool(release_name)
 
 
 def _missing(release: Sequence[Step], operation: str, existing: Collection[ObjectKey]) -> Iterator[Finding]:
     """Yield the findings for an ``operation``, ``install`` or ``upgrade``, in a cluster with ``existing`` objects."""
-    is_argo = release[0].document.origin.tool is Tool.ARGO_CD
-    schedule = list(_argo_schedule(release) if is_argo else _helm_schedule(release, operation))
+    schedule = list(_schedule(release, operation))
     creations = grouped(schedule, lambda creation: _target(creation.step))
     defined = {_target(step): step for step in release if not step.document.is_unused}
     yield from _deleted_too_early(schedule, creations)
@@ -170,20 +159,17 @@ def _why_absent(creations: Sequence[_Creation], hook: _Creation) -> str:
     earlier = [entry for entry in creations if (entry.phase, entry.position) <= (hook.phase, hook.position)]
     if any(entry.phase is hook.phase or not entry.is_temporary for entry in earlier):
         return ""
-    order = "in an earlier wave" if hook.step.document.origin.tool is Tool.ARGO_CD else "with a lower weight"
     state = "its delete policy has removed by then" if earlier else "does not exist yet"
-    return f"{state}; make that a {hook.event} hook {order}"
+    return f"{state}; make that a {hook.event} hook with a lower weight"
 
 
 def _needs(hook: Step) -> dict[ObjectKey, FieldPath]:
     """Return the objects without which a hook fails, each with the first field that names it."""
     document = hook.document
     namespace = hook.key.namespace
-    found = {}
-    if document.origin.tool is not Tool.ARGO_CD:  # Argo CD moves CRDs and Namespaces ahead of their first use.
-        found[ObjectKey(_CRD, "", str(hook.key.group_kind))] = ROOT / "kind"
-        if namespace not in ("", document.release_namespace, *_INITIAL_NAMESPACES):
-            found[ObjectKey(GroupKind("", "Namespace"), "", namespace)] = METADATA / "namespace"
+    found = {ObjectKey(_CRD, "", str(hook.key.group_kind)): ROOT / "kind"}
+    if namespace not in ("", document.release_namespace, *_INITIAL_NAMESPACES):
+        found[ObjectKey(GroupKind("", "Namespace"), "", namespace)] = METADATA / "namespace"
     if path := _POD_SPECS.get(hook.key.group_kind):
         found |= _pod_targets(hook, path)
     return found
@@ -197,7 +183,7 @@ def _pod_targets(step: Step, path: FieldPath) -> dict[ObjectKey, FieldPath]:
     return found
 
 
-def _helm_schedule(release: Sequence[Step], operation: str) -> Iterator[_Creation]:
+def _schedule(release: Sequence[Step], operation: str) -> Iterator[_Creation]:
     """Yield the schedule of ``helm install`` or ``helm upgrade``."""
     for step in release:
         if not hooks.events(step.document):
@@ -215,16 +201,3 @@ def _rendered_for(release: Sequence[Step], operation: str) -> list[Step]:
         return [step for step in release if not step.document.is_create_only or step.document.value.get("immutable")]
     create_only = {step.key for step in release if step.document.is_create_only}
     return [step for step in release if step.document.is_create_only or step.key not in create_only]
-
-
-def _argo_schedule(release: Sequence[Step]) -> Iterator[_Creation]:
-    """Yield the schedule of a sync. An object's annotations for Argo CD override those for Helm."""
-    for step in release:
-        document = step.document
-        wave = hooks.integer(document, "argocd.argoproj.io/sync-wave", hooks.integer(document, hooks.WEIGHT))
-        events = updates.settings(document, "argocd.argoproj.io/hook") or hooks.events(document)
-        if not events:
-            yield _Creation(step, _Phase.MAIN, wave)
-        for name, phase, types in _ARGO_PHASES:
-            if events & types:
-                yield _Creation(step, phase, wave, name)

@@ -11,7 +11,6 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.origin import Substitution
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate.unknown_values import guesses
 
@@ -80,14 +79,9 @@ async def _check_unresolved(document: Document, literal: ValidationResult, targe
 async def _check_with_defaults(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
     """Check an object that is invalid as it is written, with each variable replaced by its default.
 
-    If that changes the errors, the object depends on substitution. It gets a warning if its Flux Kustomization does not
-    substitute, and otherwise counts as checked in part.
+    If that changes the errors, the object depends on substitution. It then counts as checked in part.
     """
     result = await target.send(document.value, final=True)
     if result.errors == literal.errors:
         return Outcome(result)
-    if document.origin.substitution is Substitution.POST_BUILD:
-        return Outcome(
-            result, None, [(ROOT, "needs variable substitution, but its Flux Kustomization has no postBuild")]
-        )
     return Outcome(result, Unchecked(Reason.NEEDS_VARIABLE, "its default is assumed"))

@@ -1,10 +1,8 @@
 """Makes variants of a Helm command, each with another guess for an input that crdkit does not know.
 
-Such inputs are variables without a value, the state of the cluster, values that a chart expects from its user, and
-dependencies that were not downloaded. The modules `failures` and `rendering` run variants to decide whether a failure
-of Helm, or an error in a rendered object, is certain or may be due to such an input.
-
-A variable is a Flux ``${NAME}`` or a value that SOPS has encrypted. Helm gets a made-up value for it, its stand-in.
+Such inputs are the state of the cluster, values that a chart expects from its user, and dependencies that were not
+downloaded. The modules `failures` and `rendering` run variants to decide whether a failure of Helm, or an error in a
+rendered object, is certain or may be due to such an input.
 """
 
 from __future__ import annotations
@@ -31,8 +29,6 @@ _FOUND: Final = b'coalesce (dict "metadata" (dict "name" "a") "data" dict "spec"
 _REQUIRED: Final = re.compile(rb"(?<![\w.$\"-])required(?=\s*+[\"`$.(])")
 _FAIL: Final = re.compile(rb"(?<![\w.$\"-])fail(?=\s*+[\"`$.(]|\s*+-?\}\}|\s*+\))")
 _REQUIREMENTS: Final = ("required", "minItems", "minProperties")
-_MAX_PROBED: Final = 8
-"""The maximum number of variables that are tried one at a time as a Boolean and as a number."""
 _INCLUDED: Final = re.compile(rb"\b(?:include|template) ++\\?\"([\w./:-]++)\\?\"")
 _CALLED_FOR_EFFECT: Final = re.compile(
     rb"^ *+\{\{-? *+(?:\$_ :?= )?(?:include|template) ++\"([\w./:-]++)\" ++[.$] *+-?\}\} *+$", re.MULTILINE
@@ -47,8 +43,6 @@ class Alternative(NamedTuple):
 
     cause: Unchecked
     command: Command
-    is_usable: bool = True
-    """Whether its objects are realistic enough to validate, in place of those of the failed command."""
     may_break: bool = False
     """Whether the guess itself may make another template line fail, which says nothing about the original failure."""
 
@@ -58,56 +52,17 @@ def without_schemas(command: Command) -> Command:
     return replace(command, package={name: data for name, data in command.package.items() if not is_schema(name)})
 
 
-def variables_for_schema(command: Command) -> Iterator[Alternative]:
-    """Yield the command without the values that have a variable, so that the schema does not see a stand-in."""
-    if names := _variables(command):
-        is_unknown = command.stand_ins.is_in
-        values = [without(values, lambda name, item: is_unknown(name) or is_unknown(item)) for values in command.values]
-        flags = [flag for flag in command.flags if not (flag.startswith("--set") and is_unknown(flag))]
-        yield Alternative(
-            Unchecked(Reason.NEEDS_VARIABLE, ", ".join(names)), replace(command, values=values, flags=flags)
-        )
-
-
-def variables_for_templates(command: Command) -> Iterator[Alternative]:
-    """Yield variants of a command whose templates may have failed because of a variable's stand-in.
-
-    The first has host names as stand-ins, and the second disables ``fail``. In the others, the values that consist of
-    one variable are ``true`` or ``1``: all at once, and then one at a time.
-    """
-    names = _variables(command)
-    if not names:
-        return
-    cause = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(names))
-    yield Alternative(cause, replace(command, stand_ins=command.stand_ins.as_host_names()))
-    yield Alternative(cause, command.with_templates(_without_fail))
-    scalars = [value for values in command.values for _, value in paths.scalars(values)]
-    texts = list(dict.fromkeys(filter(command.stand_ins.is_whole, scalars)))
-    for group in (texts, *([text] for text in texts[:_MAX_PROBED] if len(texts) > 1)):
-        for scalar in (True, 1):
-            values = [_replaced(values, group, scalar) for values in command.values]
-            yield Alternative(cause, replace(command, values=values), is_usable=False, may_break=True)
-
-
-def _variables(command: Command) -> list[str]:
-    text = json.encode([command.name, list(command.values), list(command.flags)]).decode()
-    return command.stand_ins.names_in(text)
-
-
 def _without_fail(text: bytes) -> bytes:
     return _FAIL.sub(b'and ""', text)  # This accepts the argument, and prints nothing.
 
 
-def cluster_state(command: Command, chart: Chart, apis: Collection[str], *, has_lookup: bool) -> Iterator[Alternative]:
-    """Yield the command with more ``apis``, and then with a ``lookup`` that also finds every object.
-
-    ``has_lookup`` is whether the tool that deploys the chart lets ``lookup`` read the cluster.
-    """
+def cluster_state(command: Command, chart: Chart, apis: Collection[str]) -> Iterator[Alternative]:
+    """Yield the command with more ``apis``, and then with a ``lookup`` that also finds every object."""
     cause = Unchecked(Reason.NEEDS_CLUSTER, "its objects or APIs")
     if apis:
         command = command.with_flags(f"--api-versions={','.join(sorted(apis))}")
         yield Alternative(cause, command)
-    if has_lookup and LOOKUP.search(chart.templates):
+    if LOOKUP.search(chart.templates):
         yield Alternative(cause, command.with_templates(lambda text: LOOKUP.sub(_FOUND, text)))
 
 
@@ -125,7 +80,7 @@ def without_requirements(command: Command) -> Command:
 def null_defaults(command: Command) -> Iterator[Alternative]:
     """Yield the command with a value for each default that is null, which is how many charts ask for one."""
     defaults = command.package.get(VALUES, b"")
-    filled = edited(defaults, lambda values: _replaced(values, [None], "a"))
+    filled = edited(defaults, lambda values: mapped(values, lambda value: "a" if value is None else value))
     if filled != edited(defaults, lambda values: values):
         changed = without_schemas(command).with_files({VALUES: filled})
         yield Alternative(Unchecked(Reason.NEEDS_VALUES), changed, may_break=True)
@@ -177,10 +132,6 @@ def edited(content: bytes, edit: Callable[..., Json]) -> bytes:
     except (yaml.YamlError, json.JsonError):
         return content
     return json.encode(edit(value or {})) if isinstance(value, dict | None) else content
-
-
-def _replaced(values: Json, old: Collection[str | None], new: Json) -> Json:
-    return mapped(values, lambda value: new if value in old else value)
 
 
 class MissingDependencies:

@@ -12,15 +12,14 @@ from crdkit.checkers.manifests.renderers.helm.charts import Chart
 from crdkit.checkers.manifests.tree import Tree
 
 
-def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], list[str]]:
+def apis(tree: Tree, chart: Chart) -> tuple[list[str], list[str]]:
     """Return the APIs that the cluster is known to serve, and the custom APIs that a chart names and that may exist.
 
-    Each is ``group/version`` or ``group/version/Kind``. ``is_deployed`` is false for a chart that is rendered on its
-    own, which does not see the CRDs that other charts have rendered.
+    Each is ``group/version`` or ``group/version/Kind``.
     """
     quoted = chart.quoted_apis
     groups = {_group(api) for api in quoted} - builtin_groups()
-    custom = set(_custom_apis(tree, groups, is_deployed=is_deployed)) if groups else set()
+    custom = set(_custom_apis(tree, groups)) if groups else set()
     known = custom | {api.rpartition("/")[0] for api in custom} | _built_in_apis(tree.options.kube)
     # If a CRD says which versions are served, the others are not.
     defined = {_group(api) for api in custom} | set(map(_without_version, custom))
@@ -28,16 +27,16 @@ def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], lis
     return sorted(known), sorted(possible)
 
 
-def _custom_apis(tree: Tree, groups: set[str], *, is_deployed: bool) -> Iterator[str]:
-    """Yield ``group/version/Kind`` for the CRDs of some API groups, from ``tree.crds`` and from earlier builds."""
+def _custom_apis(tree: Tree, groups: set[str]) -> Iterator[str]:
+    """Yield ``group/version/Kind`` for the CRDs of some API groups, in ``--crds`` and in files outside charts."""
     if tree.crds is not None:
         yield from tree.crds.apis(groups)
     # If the cluster's CRDs are known, a CRD in another file, such as a copy of the chart's own, is not one of them.
     if tree.options.installed_crds is not None:
         return
-    for crd in tree.built.of_kind("CustomResourceDefinition"):
+    for crd in tree.input_objects:
         kind = defined_kind(crd.value)
-        if kind.group in groups and (is_deployed or not crd.template):
+        if kind.group in groups and crd.value.get("kind") == "CustomResourceDefinition":
             yield from (f"{api_version}/{kind.kind}" for api_version in served_versions(crd.value))
 
 

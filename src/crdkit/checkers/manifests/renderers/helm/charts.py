@@ -18,6 +18,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import DocumentError, NoInput
+from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.renderers.helm import downloads
 from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
@@ -27,7 +28,6 @@ if TYPE_CHECKING:
 
 Package: TypeAlias = dict[str, bytes]
 """The files of a chart and its dependencies, by their paths."""
-CHART: Final = "Chart.yaml"
 VALUES: Final = "values.yaml"
 _API_NAME: Final = re.compile(rb'"([a-z0-9-]++(?>\.[a-z0-9-]++)++/v[0-9][\w/]*+)')
 _MAX_CHARTS: Final = 200
@@ -295,12 +295,12 @@ def local(tree: Tree, directory: Path, checkout: files.Checkout) -> Chart:
     return known[directory]
 
 
-def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure: bool = False) -> Chart:
+def remote(tree: Tree, repository: str, name: str, version: str) -> Chart:
     """Return a chart from a Helm or OCI repository. ``version`` may be a range, or in OCI a digest.
 
     Raises `DocumentError` if the repository lacks it, and `NotChecked` if it cannot be fetched for another reason.
     """
-    reference = downloads.ChartReference(repository, name, version, is_insecure)
+    reference = downloads.ChartReference(repository, name, version)
     if "${" in reference.place + version:
         raise NotChecked(Reason.NEEDS_VARIABLE, f"{reference.place} {version}")
     if not _REPOSITORY.match(repository):

@@ -28,8 +28,6 @@ _NO_TLS: Final = re.compile("server gave HTTP response to HTTPS client|does not 
 """The messages with which Go reports a server without TLS."""
 _URL: Final = re.compile(r'://(?:[^/\s]*@)?(?P<host>[^/\s?"]*+)(?P<path>[^\s?"]*+)(?:\?[^\s"]*+)?')
 """A URL after its scheme. It can have credentials before its host, in its path or in its query."""
-_NO_LOGINS: Final = b'{"auths": {"none.invalid": {}}}'
-"""A Docker config.json without credentials. Without its dummy entry, Helm would ask the system's keychain."""
 _MAX_UPDATE_BYTES: Final = 1 << 20
 
 
@@ -44,7 +42,6 @@ class ChartReference(NamedTuple):
     repository: str
     name: str
     version: str
-    is_insecure: bool = False
 
     @property
     def place(self) -> str:
@@ -107,12 +104,6 @@ class _Download:
         temporary = self._temporary
         if not self._is_oci:
             self._chart = f"{self._download_index()}/{self._reference.name}"
-        elif self._reference.is_insecure and not _LOOPBACK.match(self._chart):
-            # A manifest must not make Helm send credentials over the network without TLS.
-            (temporary / "config.json").write_bytes(_NO_LOGINS)
-            self._environment["HELM_REGISTRY_CONFIG"] = str(temporary / "config.json")
-            self._environment["DOCKER_CONFIG"] = str(temporary)
-            self._flags = ["--plain-http"]
         command = ["pull", "--untar", f"--untardir={temporary}/chart", f"--destination={temporary}"]
         try:
             self._helm(*command, *self._arguments(self._reference.version))

@@ -11,11 +11,10 @@ import re
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.documents import Document, ProgramError
 from crdkit.checkers.manifests.renderers.helm import alternatives
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.template import Command
-from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Unchecked
 
@@ -27,7 +26,7 @@ _POSITION: Final = re.compile(r"(?<![\w./-])([\w./-]++:[0-9]++):[0-9]++")
 
 
 class Explanation(NamedTuple):
-    """The unknown input that may have caused a failure, and a ``command`` to render instead, if a usable one works."""
+    """The unknown input that may have caused a failure, and a ``command`` to render instead, if Helm accepts one."""
 
     cause: Unchecked
     command: Command | None = None
@@ -36,7 +35,7 @@ class Explanation(NamedTuple):
 def explain(failure: ProgramError, candidates: Iterable[Alternative], tree: Tree) -> Explanation | None:
     """Return the unknown input that may have caused a failure, or None if the failure is certain.
 
-    The first usable alternative that Helm accepts explains the failure. If there is none, each alternative eliminates
+    The first alternative that Helm accepts explains the failure. If there is none, each alternative eliminates
     the problems that do not occur under it, and the alternative that eliminates the last problem is the explanation.
     """
     remaining = problems(failure)
@@ -44,11 +43,9 @@ def explain(failure: ProgramError, candidates: Iterable[Alternative], tree: Tree
     for alternative in candidates:
         result = alternative.command.try_run(tree)
         cause = alternative.cause._replace(message=str(failure))
-        if isinstance(result, list) and alternative.is_usable:
-            return Explanation(cause, alternative.command)
         if isinstance(result, list):
-            remaining = set()
-        elif not alternative.may_break:
+            return Explanation(cause, alternative.command)
+        if not alternative.may_break:
             remaining &= problems(result)
             cause = cause._replace(message=f"{failure}; without that: {result}")
         elif _is_at_same_place(result, failure):

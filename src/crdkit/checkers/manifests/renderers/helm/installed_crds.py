@@ -17,9 +17,9 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at, without
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.hooks import HOOK
 from crdkit.checkers.manifests.identity import defined_kind, served_versions
-from crdkit.checkers.manifests.renderers.helm.charts import CHART
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.tree import Tree
 

@@ -14,12 +14,10 @@ from typing import Final
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests.documents import Document, DocumentError
+from crdkit.checkers.manifests.documents import Document, ProgramError
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
 from crdkit.checkers.manifests.origin import Assumption, Tool
-from crdkit.checkers.manifests.renderers import programs
-from crdkit.checkers.manifests.renderers.build import Build, CertainFailure, Output
+from crdkit.checkers.manifests.renderers.build import CertainFailure, Output
 from crdkit.checkers.manifests.renderers.helm import (
     alternatives,
     capabilities,
@@ -29,13 +27,10 @@ from crdkit.checkers.manifests.renderers.helm import (
     template,
 )
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, MissingDependencies
-from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
+from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
-from crdkit.checkers.manifests.renderers.helm.post_renderers import PostRenderers, post_render
 from crdkit.checkers.manifests.renderers.helm.template import Command
-from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree
-from crdkit.checkers.manifests.variables import StandIns
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 UPGRADE_FAILS: Final = "what an upgrade renders"
@@ -50,37 +45,13 @@ class Release:
 
     chart: Chart
     tool: Tool
-    name: str = ""
-    """The release name, which is empty for a chart that is rendered on its own."""
     values: Sequence[Document] = ()
     flags: Sequence[str] = ()
     file_parameters: Mapping[str, bytes] = field(default_factory=dict)
-    unknown: frozenset[str] = frozenset()
-    """The names of the ``${NAME}`` variables that have no known value."""
-    missing_input: Unchecked | None = None
-    """The reason why the chart or its values may differ from the deployed ones, such as an encrypted Secret."""
     may_need_values: bool = False
     """Whether ``values`` are only a guess, so that the chart's user may supply more."""
     other_values: Sequence[JsonObject] = ()
     """The values in the chart's other value files, which may be meant to be combined with ``values``."""
-    has_defaults: bool = True
-    """Whether the chart's values.yaml applies."""
-    version_metadata: str = ""
-    """The text that Flux puts after a ``+`` in the chart's version."""
-    post_renderers: PostRenderers | None = None
-
-
-@record(kw_only=True)
-class ChartBuild(Build):
-    """A build that runs Helm. Call `preload` for its chart when planning it."""
-
-    release: Release
-
-
-def preload(tree: Tree, chart: Chart) -> None:
-    """Read a chart and find Helm before any process is forked. Raises `NoInput` or `DocumentError` for a bad chart."""
-    schemas.prepared(tree, chart)
-    programs.find(tree, "helm")
 
 
 class HelmRun:
@@ -103,21 +74,18 @@ class HelmRun:
         self._possible_apis: list[str] = []
         """The custom APIs that the chart names and that the cluster may or may not serve. `_command` sets them."""
         self._missing = MissingDependencies(release.chart) if release.chart.missing else None
-        self._unknown_input = release.missing_input or next(iter(release.chart.substituted), None)
-        """The reason why the chart or its values may differ from the deployed ones in a way that cannot be guessed."""
+        self._unknown_input = next(iter(release.chart.substituted), None)
+        """The reason why the chart may differ from the deployed one: a sibling directory stands in for a library."""
 
     def output(self) -> Output:
         """Return the objects. Raises `DocumentError` for a certain failure, and `NotChecked` for an uncertain one."""
-        release = self._release
         command = self._command()
         is_compared = self._tree.options.is_update or self._tree.options.is_base
-        digest = command.digest() if is_compared and release.tool is not Tool.ARGO_CD else b""  # Argo CD always syncs.
+        digest = command.digest() if is_compared else b""
         result = command.try_run(self._tree)
         if isinstance(result, ProgramError):
             command = self._usable_command(command, result)
             result = command.run(self._tree)
-        if release.missing_input:
-            self._unchecked.append(release.missing_input)
         if self._unknown_input:
             self._assumptions.append(Assumption(self._unknown_input._replace(message="")))
         if any(assumption.uses_placeholders for assumption in self._assumptions):
@@ -133,23 +101,14 @@ class HelmRun:
     def _command(self) -> Command:
         """Return the Helm command for the known inputs, which include the APIs of the CRDs that were built so far."""
         release = self._release
-        known, self._possible_apis = capabilities.apis(self._tree, self._chart, is_deployed=bool(release.name))
+        known, self._possible_apis = capabilities.apis(self._tree, self._chart)
         flags = [f"--api-versions={','.join(known)}", f"--kube-version={self._tree.options.kube.git_version}"]
-        command = Command(
+        return Command(
             package=self._package,
-            name=release.name,
             values=[document.value for document in release.values],
             flags=[*flags, "--namespace=default", *release.flags],
             file_parameters=release.file_parameters,
-            stand_ins=StandIns(release.unknown),
         )
-        if not release.has_defaults:
-            command = command.with_files({VALUES: b""})
-        if release.version_metadata:
-            version = f"{string_at(self._chart.metadata, 'version').partition('+')[0]}+{release.version_metadata}"
-            metadata = alternatives.edited(self._package.get(CHART, b""), lambda old: old | {"version": version})
-            command = command.with_files({CHART: metadata})
-        return command
 
     def _usable_command(self, command: Command, failure: ProgramError) -> Command:
         """Return a command that Helm accepts in place of one that has failed, or raise as `output` does.
@@ -167,25 +126,17 @@ class HelmRun:
                 return unvalidated
             command = unvalidated
             failure = result
-        if not self._is_other_revision and failures.problems(alternatives.only_parsed(command).try_run(self._tree)):
+        if failures.problems(alternatives.only_parsed(command).try_run(self._tree)):
             raise CertainFailure(str(failure), 1)
         if self._missing:
             return self._without_dependencies(command, failure, self._missing)
         return self._first_accepted_alternative(command, failure, self._unknown_input)
 
-    @property
-    def _is_other_revision(self) -> bool:
-        """Whether the chart itself may differ from the one that is deployed."""
-        return self._unknown_input is not None and self._unknown_input.reason is Reason.OTHER_REPOSITORY
-
     def _cause_of_violation(self, command: Command, failure: ProgramError) -> Unchecked:
         """Return why the values may satisfy the schema when they are deployed. Raises the failure if they cannot."""
-        if self._unknown_input and self._is_other_revision:
-            return self._unknown_input._replace(message=str(failure))
         if failures.is_unknown_key(failure, command, self._tree):
             raise failure
         candidates = chain(
-            alternatives.variables_for_schema(command),
             self._with_placeholders(command),
             self._with_other_values(command),
             self._without_requirements(command),
@@ -212,16 +163,14 @@ class HelmRun:
     def _first_accepted_alternative(
         self, command: Command, failure: ProgramError, unknown: Unchecked | None
     ) -> Command:
-        """Return the first usable alternative that Helm accepts for a command whose templates fail.
+        """Return the first alternative that Helm accepts for a command whose templates fail.
 
         If there is none, raise `NotChecked` if an alternative or the ``unknown`` input may explain the failure, and
         otherwise raise the failure.
         """
         release = self._release
-        has_lookup = release.tool is not Tool.ARGO_CD  # Argo CD renders without a cluster.
         candidates = [
-            alternatives.cluster_state(command, self._chart, self._possible_apis, has_lookup=has_lookup),
-            alternatives.variables_for_templates(command),
+            alternatives.cluster_state(command, self._chart, self._possible_apis),
             self._with_other_values(command),
             self._without_requirements(command),
         ]
@@ -240,14 +189,10 @@ class HelmRun:
         raise NotChecked(*cause._replace(message="; ".join([*self._earlier_failures, cause.message])))
 
     def _assume(self, cause: Unchecked, *, uses_placeholders: bool = False) -> None:
-        """Record a failure that ``cause`` may explain, and add an assumption that turns errors into warnings.
-
-        An unknown variable needs no such assumption, since validation skips the fields that contain it.
-        """
+        """Record a failure that ``cause`` may explain, and add an assumption that turns errors into warnings."""
         self._unchecked.append(cause)
         self._earlier_failures.append(cause.message)
-        if cause.reason is not Reason.NEEDS_VARIABLE or uses_placeholders:
-            self._assumptions.append(Assumption(cause._replace(message=""), uses_placeholders=uses_placeholders))
+        self._assumptions.append(Assumption(cause._replace(message=""), uses_placeholders=uses_placeholders))
 
     def _with_placeholders(self, command: Command) -> Iterator[Alternative]:
         if self._missing:
@@ -259,28 +204,22 @@ class HelmRun:
             yield Alternative(cause, replace(command, values=[*others, *command.values]))
 
     def _without_requirements(self, command: Command) -> Iterator[Alternative]:
-        release = self._release
-        if release.missing_input or release.may_need_values:
-            cause = release.missing_input or Unchecked(Reason.NEEDS_VALUES)
-            yield Alternative(cause, alternatives.without_requirements(command))
+        if self._release.may_need_values:
+            yield Alternative(Unchecked(Reason.NEEDS_VALUES), alternatives.without_requirements(command))
 
     def _approximate_objects(self, objects: list[Document]) -> list[Document]:
         """Return the objects of a chart that was rendered with empty stand-ins for a missing dependency.
 
-        Such objects are incomplete, so only ``crdkit validate`` (``follow_releases``) gets them, and never the CRDs.
+        Such objects are incomplete, so only ``crdkit validate`` gets them, and never the CRDs.
         """
-        if not self._tree.options.follow_releases:
-            return []
-        try:
-            objects = self._post_render(objects)
-        except DocumentError:  # A patch's target may lack its name here. The missing dependency is reported already.
+        if not self._tree.options.is_validation:
             return []
         return [document for document in objects if not defined_kind(document.value).kind]
 
     def _deployed_objects(self, command: Command, objects: list[Document]) -> list[Document]:
         """Return the objects as the release's tool would apply them. Raises `DocumentError` if it would fail."""
         release = self._release
-        if self._tree.options.follow_releases:
+        if self._tree.options.is_validation:
             objects = self._with_optional_objects(command, objects)
         if self._tree.options.installed_crds is not None:
             objects = self._after_crds_directory(command, objects)
@@ -292,18 +231,11 @@ class HelmRun:
                 candidates.append(alternative)
         for alternative in candidates:
             objects = self._compared(objects, alternative)
-        if release.tool in (Tool.HELM, Tool.HELM_CONTROLLER):
+        if release.tool is Tool.HELM:
             template.check_size(command, objects)
-        objects = self._post_render(objects)
-        if self._tree.options.is_update and release.tool is not Tool.ARGO_CD:
+        if self._tree.options.is_update:
             objects = self._with_upgrade(command, objects)
         return objects
-
-    def _post_render(self, objects: list[Document]) -> list[Document]:
-        settings = self._release.post_renderers
-        if settings is None:
-            return objects
-        return post_render(self._tree, settings, self._chart, objects, has_all_values=not self._release.missing_input)
 
     def _compared(self, objects: list[Document], alternative: Alternative) -> list[Document]:
         """Render an alternative, and attach its version of each object that differs to that object as an assumption.
@@ -380,10 +312,7 @@ class HelmRun:
         objects = installed
         if (result := self._upgraded(command, installed)) is not None:
             known = {object_key(document.value): document.assumptions for document in installed}
-            upgraded = [
-                replace(document, assumptions=known.get(object_key(document.value), ()))
-                for document in self._post_render(result)
-            ]
+            upgraded = [replace(document, assumptions=known.get(object_key(document.value), ())) for document in result]
             values = {object_key(document.value): document.value for document in upgraded}
             only_installed = [item for item in installed if values.get(object_key(item.value)) != item.value]
             objects = [*(replace(document, is_create_only=True) for document in only_installed), *upgraded]

@@ -1,7 +1,7 @@
-"""Finds the charts in the input, and plans to render each by itself with the value files that lie beside it.
+"""Finds the charts in the input, and plans a build for each chart and each set of values to render it with.
 
-A chart that Flux, Argo CD or another chart deploys is rendered here only with its test values or ``--helm-values``,
-unless the user names its directory. A build with guessed values is dropped if Flux or Argo CD later deploys the chart.
+``--helm-values`` names the values. Without it, ``crdkit validate`` uses each value file that lies beside the chart, as
+well as the defaults, and the other commands use the defaults.
 """
 
 from __future__ import annotations
@@ -12,26 +12,29 @@ import os
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import field
+from dataclasses import field, replace
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import ClassVar, Final, NamedTuple
 
+from typing_extensions import override
+
+from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.records import record
-from crdkit.checkers.manifests import documents, files, sources
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests import documents, files, gitops, sources
+from crdkit.checkers.manifests.documents import Document, DocumentError, DocumentText, Input, NoInput, ProgramError
+from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, defined_kind
-from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
-from crdkit.checkers.manifests.renderers import plain
-from crdkit.checkers.manifests.renderers.build import Build, at_line, failed_build
-from crdkit.checkers.manifests.renderers.helm import alternatives, charts, flags, releases, template
-from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
-from crdkit.checkers.manifests.renderers.helm.rendering import ChartBuild, Release, preload
-from crdkit.checkers.manifests.renderers.programs import ProgramError
-from crdkit.checkers.manifests.tree import Tree, once_per_tree
+from crdkit.checkers.manifests.origin import Origin, Tool
+from crdkit.checkers.manifests.renderers import other_tools, plain, programs
+from crdkit.checkers.manifests.renderers.build import Build, Output, at_first_line, failed_build
+from crdkit.checkers.manifests.renderers.helm import alternatives, charts, flags, schemas, template
+from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart
+from crdkit.checkers.manifests.renderers.helm.rendering import HelmRun, Release
+from crdkit.checkers.manifests.tree import RenderedChart, Tree, once_per_tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _RELEASE_KIND: Final = re.compile(rb"kind\"?: *+[\"']?(?:Application|ApplicationSet|HelmRelease)\b")
-_RELEASE_KINDS: Final = ("Application", "ApplicationSet", "HelmRelease")
 _TEST_VALUES: Final = "ci/*-values.yaml"
 """The value files that chart-testing installs a chart with."""
 _OTHER_VALUES: Final = ("values[-._]*.y*ml", "*[-._]values.y*ml", "values/*.y*ml")
@@ -43,8 +46,46 @@ class FoundCharts:
 
     charts: list[Chart] = field(default_factory=list)
     files: set[Path] = field(default_factory=set)
-    with_owners: set[Chart] = field(default_factory=set)
+    with_releases: set[Chart] = field(default_factory=set)
     """The charts that have a template for an Application, an ApplicationSet or a HelmRelease."""
+
+
+@record(kw_only=True)
+class ChartBuild(Build):
+    """A build that runs Helm."""
+
+    runs_program: ClassVar[bool] = True
+
+    release: Release
+
+    @override
+    def run(self, tree: Tree, /) -> Output:
+        return HelmRun(tree, self.release).output()
+
+    @override
+    def locate_objects(self, tree: Tree, rendered: Sequence[Document], /) -> Iterator[Input]:
+        """Attribute each rendered object to its template, or to Chart.yaml if the template is in another directory."""
+        chart = self.release.chart
+        values = self.release.values
+        defaults = _defaults(tree, chart)
+        own_files = set(chart.files)
+        for document in rendered:
+            source = chart.source(document.template)
+            tree.coverage.used.add(source)
+            file = source if source in own_files else chart.file
+            placed = _in_release_namespace(at_first_line(tree.name(file), document))
+            placed.is_create_only |= document.is_in_crds_directory
+            placed.values = [*defaults, *values] if file == chart.file and not placed.assumptions else values
+            yield Input(placed.file, placed)
+
+    @override
+    def locate_error(self, tree: Tree, error: DocumentError) -> Input:
+        """Attribute a failure to the chart's Chart.yaml, and name the value files with which it occurred."""
+        value_files = self.origin.overlay.variant
+        message = f"with {value_files}: {error}" if value_files else str(error)
+        if isinstance(error, ProgramError) and error.stderr:
+            message += " (if it needs options, use --helm-values or --helm-option)"
+        return Input(tree.name(self.file), DocumentError(message, 1))
 
 
 class _ValueSet(NamedTuple):
@@ -79,7 +120,7 @@ def _add_chart(tree: Tree, found: FoundCharts, chart: Chart) -> None:
         if path in tree.listing.found and (is_loaded or path == chart.file or not _is_deployable(tree, path)):
             found.files.add(path)
             if is_loaded and _RELEASE_KIND.search(tree.content(path)):
-                found.with_owners.add(chart)
+                found.with_releases.add(chart)
         if is_loaded or path in found.files:
             tree.coverage.skip([path], _cause_if_unused(tree, chart, place))
 
@@ -99,23 +140,22 @@ def _cause_if_unused(tree: Tree, chart: Chart, place: str) -> Unchecked:
     return Unchecked(Reason.NEEDS_VALUES, "not known to render with these values")
 
 
-def plan_charts(tree: Tree, found: FoundCharts, *, with_owners: bool) -> list[Build]:
-    """Return the builds of the charts that are in ``found.with_owners``, or if ``with_owners`` is false, of the rest.
+def plan_charts(tree: Tree, found: FoundCharts, written: Sequence[Document]) -> list[Build]:
+    """Return the builds of the charts, beginning with those that install CRDs.
 
-    The caller builds the former first, since the Flux or Argo CD objects that they render may deploy the latter.
+    ``written`` has the objects in the files outside the charts.
     """
     installable = [chart for chart in found.charts if chart.metadata.get("type") != "library"]
-    wanted = [chart for chart in installable if (chart in found.with_owners) == with_owners]
+    dependencies = _dependencies(found) if installable and tree.options.is_validation else set()  # It may download.
+    uses_gitops = bool(found.with_releases) or any(gitops.deploys_others(document.value) for document in written)
     builds: list[Build] = []
-    dependencies = _dependencies(found) if wanted and tree.options.follow_releases else set()  # It may download them.
-    for chart in sorted(wanted, key=lambda chart: chart.file):
-        is_deployed = chart.file in tree.coverage.deployed or chart in dependencies
+    for chart in sorted(installable, key=lambda chart: chart.file):
         try:
-            value_sets = _value_sets(tree, found, chart, is_deployed=is_deployed)
-            builds += [_plan(tree, found, chart, value_set) for value_set in value_sets]
+            value_sets = _value_sets(tree, found, chart, is_dependency=chart in dependencies)
+            builds += [_plan(tree, chart, value_set, uses_gitops=uses_gitops) for value_set in value_sets]
         except (NoInput, DocumentError) as error:
             builds.append(failed_build(chart.file, chart.files, str(error)))
-    return builds
+    return sorted(builds, key=lambda build: not (isinstance(build, ChartBuild) and build.release.chart.has_crds))
 
 
 def _dependencies(found: FoundCharts) -> set[Chart]:
@@ -127,15 +167,18 @@ def _dependencies(found: FoundCharts) -> set[Chart]:
     return dependencies
 
 
-def _value_sets(tree: Tree, found: FoundCharts, chart: Chart, *, is_deployed: bool) -> list[_ValueSet]:
-    """Return the values to render a chart with: those that the user names, or else those that the repository has."""
+def _value_sets(tree: Tree, found: FoundCharts, chart: Chart, *, is_dependency: bool) -> list[_ValueSet]:
+    """Return the values to render a chart with: those that the user names, or else those that the repository has.
+
+    A dependency of another chart gets its values from that chart. On its own, it is rendered only with its test values.
+    """
     if requested := _requested_values(tree, chart, tree.options.helm_values):
         return [_ValueSet(paths) for paths in requested]
-    if not tree.options.follow_releases:
+    if not tree.options.is_validation:
         return [_ValueSet(())]
     tested = _value_files(found, chart, [_TEST_VALUES])
     value_sets = [_ValueSet([path]) for path in tested]
-    if is_deployed and chart.directory not in tree.named:
+    if is_dependency and chart.directory not in tree.named:
         return value_sets
     tested_targets = set(map(files.real, tested))
     others = [path for path in _value_files(found, chart, _OTHER_VALUES) if files.real(path) not in tested_targets]
@@ -156,7 +199,7 @@ def _value_files(found: FoundCharts, chart: Chart, patterns: Sequence[str]) -> l
 def _has_values(tree: Tree, chart: Chart, path: Path) -> bool:
     """Return whether a file has values, and is not a template for them or encrypted."""
     try:
-        values = releases.read_values(tree, path, chart.checkout)
+        values = _read_values(tree, path, chart.checkout)
     except NoInput:
         return b"{{" not in tree.content(path)  # A malformed file is kept, so that its build reports the error.
     return not any("sops" in document.value or "$schema" in document.value for document in values)
@@ -186,8 +229,37 @@ def _read(tree: Tree, chart: Chart, paths: Sequence[Path]) -> list[Document]:
         files.Checkout.around(path).check(path)
         if not (tree.options.trusts_helm_values or chart.checkout.contains(path)):
             raise NoInput(f"the value file {path.name} is outside the checkout; give it on the command line")
-        values += releases.read_values(tree, path, files.Checkout(files.real(path).parent, is_repository=True))
+        values += _read_values(tree, path, files.Checkout(files.real(path).parent, is_repository=True))
     return values
+
+
+def _read_values(tree: Tree, path: Path, checkout: files.Checkout) -> list[Document]:
+    """Return the documents of a value file. Raises `NoInput` if it is malformed, missing or outside a checkout."""
+    if not checkout.contains(path):
+        raise NoInput(f"the value file {path.name} is outside the checkout")
+    if not files.is_file(path):
+        raise NoInput(f"the value file {tree.name(path)} does not exist")
+    return _parse_value_file(tree, files.locate(path))
+
+
+@once_per_tree
+def _parse_value_file(tree: Tree, file: Path) -> list[Document]:
+    return _parse_values(tree.content(file), tree.name(file))
+
+
+def _parse_values(text: bytes, file: str) -> list[Document]:
+    """Return Helm values as documents, so that a finding can point to their lines. Raises `NoInput` if malformed."""
+    result = []
+    for part, first_line in documents.split(text):
+        try:
+            value = yaml.read(part, strict_merges=False).value
+        except yaml.YamlError as error:
+            raise NoInput(f"the values in {file} are malformed: {error}") from error
+        if not isinstance(value, dict | None):
+            raise NoInput(f"the values in {file} are not a mapping")
+        if value:
+            result.append(Document(file, value, DocumentText(part, first_line)))
+    return result
 
 
 @once_per_tree  # Several charts can use the same URL.
@@ -199,72 +271,70 @@ def _named_file(tree: Tree, name: str) -> bytes:
     return tree.raw_content(Path(name))
 
 
-def _plan(tree: Tree, found: FoundCharts, chart: Chart, value_set: _ValueSet) -> Build:
-    """Return the build of a chart with some value files, and with the flags of ``--helm-option``."""
+def _plan(tree: Tree, chart: Chart, value_set: _ValueSet, *, uses_gitops: bool) -> Build:
+    """Return the build of a chart with some value files, and with the flags of ``--helm-option``.
+
+    ``uses_gitops`` is whether the input has Flux or Argo CD objects, which may install the chart in place of Helm.
+    """
     paths = value_set.paths
     directory = chart.directory
     names = ", ".join(
         os.path.relpath(path, directory if directory in path.parents else tree.working_directory) for path in paths
     )
     label = f"{tree.name(directory)} with {names}" if paths else tree.name(directory)
-    origin = _origin(tree, found, label, tree.overlay(directory)._replace(variant=names))
+    origin = Origin(label, tree.overlay(directory)._replace(variant=names), Tool.CHART)
+    if tree.options.is_validation and not uses_gitops:
+        origin = origin._replace(tool=Tool.HELM, is_server_side=template.version_numbers(tree) >= (4, 0))
+    release = _release(tree, chart, value_set, origin.tool)
+    # Read the chart and find Helm before any process is forked.
+    schemas.prepared(tree, chart)
+    programs.find(tree, "helm")
+    build = ChartBuild(
+        file=chart.file,
+        sources=[chart.file, directory / VALUES, *paths, *map(files.real, paths)],
+        chart_files=chart.files,
+        chart=RenderedChart(tree.name(chart.file), string_at(chart.metadata, "name"), origin.overlay),
+        origin=origin,
+        release=release,
+    )
+    if any("sops" in document.value for document in release.values):
+        return replace(build, assumption=Unchecked(Reason.NEEDS_CLUSTER, "its values are encrypted with SOPS"))
+    if not value_set.is_guess or directory in tree.named:
+        return build
+    if uses_gitops:
+        return replace(build, assumption=Unchecked(Reason.NEEDS_VALUES, "Flux or Argo CD may set them"))
+    return other_tools.with_test_data_assumption(tree, build)
+
+
+def _release(tree: Tree, chart: Chart, value_set: _ValueSet, tool: Tool) -> Release:
+    """Read the values and the files that Helm needs. Raises `NoInput`."""
+    paths = value_set.paths
     other_values = [document.value for document in _read(tree, chart, value_set.others)]
     if not paths:
         defaults = next((document.value for document in _defaults(tree, chart)), {})
         other_values = list(filter(None, (alternatives.unset_in(defaults, values) for values in other_values)))
     given = flags.separate(tree.options.helm_option)
-    given_values = [releases.parse_values(_named_file(tree, name), name, 1) for name in given.value_files]
-    release = Release(
+    given_values = [_parse_values(_named_file(tree, name), name) for name in given.value_files]
+    return Release(
         chart=chart,
-        tool=origin.tool,
+        tool=tool,
         values=[*_read(tree, chart, paths), *itertools.chain(*given_values)],
         flags=["--include-crds", *given.others],
         file_parameters={key: _named_file(tree, name) for key, name in given.file_parameters.items()},
         may_need_values=value_set.is_guess,
         other_values=other_values,
     )
-    preload(tree, chart)
-    used = [chart.file, directory / VALUES, *paths, *map(files.real, paths)]
-    is_fallback = value_set.is_guess and directory not in tree.named
-    return ChartBuild(file=chart.file, sources=used, origin=origin, is_fallback=is_fallback, release=release)
 
 
-def _origin(tree: Tree, found: FoundCharts, label: str, overlay: Overlay) -> Origin:
-    """Return the origin of a chart's objects. The installed Helm deploys them, unless Argo CD is in use."""
-    origin = Origin(label, overlay, Substitution.NEVER, tool=Tool.CHART)
-    uses_argo = found.with_owners or tree.built.of_kind("Application") or tree.built.of_kind("ApplicationSet")
-    if uses_argo or not tree.options.follow_releases:
-        return origin
-    options = ("ServerSideApply=true",) if template.version_numbers(tree) >= (4, 0) else ()
-    return origin._replace(tool=Tool.HELM, sync_options=options)
-
-
-def locate_error(tree: Tree, build: ChartBuild, error: DocumentError) -> Input:
-    """Attribute a failure to the chart's Chart.yaml, and name the value files with which it occurred."""
-    value_files = build.origin.overlay.variant
-    message = f"with {value_files}: {error}" if value_files else str(error)
-    if isinstance(error, ProgramError) and error.stderr:
-        message += " (if it needs options, use --helm-values or --helm-option)"
-    return Input(tree.name(build.file), DocumentError(message, 1))
-
-
-def locate_objects(tree: Tree, build: ChartBuild, rendered: Sequence[Document]) -> Iterator[Input]:
-    """Attribute each rendered object to its template, or to Chart.yaml if the template is in another directory."""
-    chart = build.release.chart
-    values = build.release.values
-    defaults = _defaults(tree, chart)
-    own_files = set(chart.files)
-    for document in rendered:
-        source = chart.source(document.template)
-        tree.coverage.used.add(source)
-        file = source if source in own_files else chart.file
-        placed = at_line(tree.name(file), 1, document)
-        if document.release_namespace != DEFAULT_NAMESPACE and not defined_kind(document.value).kind:
-            placed = releases.in_namespace(placed, document.release_namespace)
-        placed.is_create_only |= document.is_in_crds_directory
-        has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS
-        placed.values = [*defaults, *values] if has_no_better_place and not placed.assumptions else values
-        yield Input(placed.file, placed)
+def _in_release_namespace(document: Document) -> Document:
+    """Return an object with its release's namespace, unless it has one. A cluster-scoped object loses it later."""
+    namespace = document.release_namespace
+    metadata = document.value.get("metadata")
+    if namespace in ("", DEFAULT_NAMESPACE) or defined_kind(document.value).kind:
+        return document
+    if not isinstance(metadata, dict) or metadata.get("namespace"):
+        return document
+    return replace(document, value=document.value | {"metadata": metadata | {"namespace": namespace}})
 
 
 def _defaults(tree: Tree, chart: Chart) -> list[Document]:

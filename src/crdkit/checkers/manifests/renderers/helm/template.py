@@ -15,13 +15,12 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import Document, DocumentError
+from crdkit.checkers.manifests.documents import Document, DocumentError, ProgramError
+from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.renderers import programs
-from crdkit.checkers.manifests.renderers.helm.charts import CHART, Package, is_template
-from crdkit.checkers.manifests.renderers.programs import ProgramError, Workspace, WorkspacePath
+from crdkit.checkers.manifests.renderers.helm.charts import Package, is_template
+from crdkit.checkers.manifests.renderers.programs import Workspace, WorkspacePath
 from crdkit.checkers.manifests.tree import Tree
-from crdkit.checkers.manifests.variables import StandIns
-from crdkit.checkers.report.unchecked import NotChecked, Reason
 
 OLDEST: Final = (3, 17)
 _VERSION: Final = re.compile(r"v([0-9]{1,4}+)\.([0-9]{1,4}+)")
@@ -38,27 +37,15 @@ def version_numbers(tree: Tree) -> tuple[int, int]:
     return (int(match[1]), int(match[2])) if match else (0, 0)
 
 
-def require_helm(tree: Tree) -> None:
-    """Raise `NotChecked` unless a supported version of Helm is installed."""
-    helm = programs.find(tree, "helm")
-    if helm and not helm.version:
-        raise NotChecked(Reason.NEEDS_HELM, message=helm.problem)
-    if version_numbers(tree) < OLDEST:
-        raise NotChecked(Reason.NEEDS_HELM)
-
-
 @record(kw_only=True)
 class Command:
     """All inputs of one run of ``helm template``. ``values`` are in increasing precedence."""
 
     package: Package
-    name: str = ""
     values: Sequence[JsonObject] = ()
     flags: Sequence[str] = ()
     file_parameters: Mapping[str, bytes] = field(default_factory=dict)
     """The content for each key of ``--set-file``."""
-    stand_ins: StandIns = field(default_factory=StandIns)
-    """The made-up values that Helm gets for unknown ``${NAME}`` variables and for encrypted values."""
 
     def with_flags(self, *flags: str) -> Command:
         """Return the command with more flags."""
@@ -73,10 +60,10 @@ class Command:
         return self.with_files({name: rewrite(text) for name, text in self.package.items() if is_template(name)})
 
     def digest(self) -> bytes:
-        """Return a hash of the chart, the release name, the values and all flags but ``--api-versions``."""
+        """Return a hash of the chart, the values and all flags but ``--api-versions``."""
         flags = [flag for flag in self.flags if not flag.startswith("--api-versions=")]
         files = {**self.package, **{f"--set-file={key}": data for key, data in self.file_parameters.items()}}
-        digest = hashlib.sha256(json.encode([self.name, list(self.values), flags]))
+        digest = hashlib.sha256(json.encode([list(self.values), flags]))
         for part in Workspace(files=files).key():
             digest.update(part)
         return digest.digest()
@@ -92,23 +79,19 @@ class Command:
         """Return the objects, each with its ``template``. Raises `ProgramError`."""
         if (0, 0) < version_numbers(tree) < OLDEST:
             raise ProgramError(f"Helm {OLDEST[0]}.{OLDEST[1]} or later is needed to render charts", 1)
-        hide = self.stand_ins.hide
         inputs = {f"chart/{name}": content for name, content in self.package.items()}
         arguments: list[programs.Argument] = ["helm", "template"]
         for number, values in enumerate(self.values):
-            inputs[f"values-{number}.json"] = hide(json.encode(values).decode()).encode()
+            inputs[f"values-{number}.json"] = json.encode(values)
             arguments.append(WorkspacePath(f"values-{number}.json", prefix="--values="))
         for number, (key, content) in enumerate(self.file_parameters.items()):
             inputs[f"parameter-{number}"] = content
             arguments.append(WorkspacePath(f"parameter-{number}", prefix=f"--set-file={key}="))
-        arguments += [*map(hide, self.flags), "--"]
-        if self.name:
-            arguments.append(hide(self.name))
-        arguments.append(WorkspacePath("chart"))
+        arguments += [*self.flags, "--", WorkspacePath("chart")]
         output = programs.render(tree, arguments, Workspace(files=inputs))
         templates = _templates_by_line(output, self.package)
         return [
-            replace(self.stand_ins.restore(document), template=templates.get(document.source.first_line, CHART))
+            replace(document, template=templates.get(document.source.first_line, CHART))
             for document in programs.parse(tree, "helm template", output)
         ]
 

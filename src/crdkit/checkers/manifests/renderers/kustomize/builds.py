@@ -8,22 +8,24 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import Final
+from typing import ClassVar, Final
+
+from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.checkers.manifests import files
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput, ProgramError
 from crdkit.checkers.manifests.identity import GroupKind, group_kind, object_key
 from crdkit.checkers.manifests.options import Sandbox
-from crdkit.checkers.manifests.origin import Origin, Tool
+from crdkit.checkers.manifests.origin import Origin
 from crdkit.checkers.manifests.renderers import programs
-from crdkit.checkers.manifests.renderers.build import Build, FailedBuild, Output, ReadyBuild, at_line, failed_build
-from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES
+from crdkit.checkers.manifests.renderers.build import Build, Output, at_first_line, failed_build
+from crdkit.checkers.manifests.renderers.helm.charts import VALUES
 from crdkit.checkers.manifests.renderers.kustomize import helm_charts
-from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, KustomizationInputs
+from crdkit.checkers.manifests.renderers.kustomize.sources import KustomizationInputs
 from crdkit.checkers.manifests.renderers.kustomize.workspace import ENABLE_HELM, ROOT, Layout
 from crdkit.checkers.manifests.renderers.programs import Workspace, WorkspacePath
 from crdkit.checkers.manifests.tree import Tree, once_per_tree
@@ -45,8 +47,31 @@ _ORIGIN: Final = "config.kubernetes.io/origin"
 class KustomizeBuild(Build):
     """A build that runs kustomize with some ``flags`` on the files of a ``layout``."""
 
+    runs_program: ClassVar[bool] = True
+
     layout: Layout
     flags: Sequence[str]
+
+    @override
+    def run(self, tree: Tree, /) -> Output:
+        return KustomizeRun(tree, self).output()
+
+    @override
+    def locate_objects(self, tree: Tree, rendered: Sequence[Document], /) -> Iterator[Input]:
+        """Attribute each rendered object to its place in a source file, or else to the start of the kustomization."""
+        sources = self.layout.sources
+        known = {str(path): path for path in sources.files}
+        for document in rendered:
+            paths = [] if document.file else sources.resources  # Without an origin annotation, it may be in any file.
+            if document.file in known:
+                paths = [known[document.file]]
+            kind = group_kind(document.value)
+            written = [candidate for path in paths for candidate in _objects_of_kind(tree, path, kind)]
+            if original := _original(document, written):
+                yield Input(original.file, replace(original, value=document.value))
+            else:
+                file = tree.name(known.get(document.file, self.file))
+                yield Input(file, at_first_line(file, document))
 
 
 def plan(tree: Tree, sources: KustomizationInputs, origin: Origin, flags: Sequence[str] = ()) -> Build:
@@ -56,38 +81,30 @@ def plan(tree: Tree, sources: KustomizationInputs, origin: Origin, flags: Sequen
     If neither kustomize nor kubectl is installed, a kustomization that only lists resources is read without them, and
     building any other is an error.
     """
-    file = sources.files[0] if sources.files else sources.file
+    file = sources.file
     if sources.problems:
         return failed_build(file, sources.files, sources.problems[0])
     if sources.remote_changes and not tree.options.allow_remote:
         cause = Unchecked(Reason.NEEDS_REMOTE, sources.remote_changes[0], "nothing was built")
-        return FailedBuild(file=file, sources=sources.files, origin=origin, cause=cause)
+        return Build(file=file, sources=sources.files, origin=origin, failure=cause)
     try:
-        layout = Layout(tree, sources, inflates_charts=origin.tool is not Tool.KUSTOMIZE_CONTROLLER)
+        layout = Layout(tree, sources)
     except (NoInput, DocumentError) as error:
         return failed_build(file, sources.files, str(error))
-    used = [*sources.files, *(chart.directory / name for chart in layout.charts for name in (CHART, VALUES))]
+    used = [*sources.files, *(chart.directory / name for chart in layout.charts for name in (files.CHART, VALUES))]
     unchecked = [*layout.omitted, *layout.unchecked]
     program = programs.kustomize_command()[0]
     if sources.is_plain and not processes.which(program) and not (sources.remote and tree.options.allow_remote):
         inputs = [item for path in sources.resources for item in tree.read(path)]
-        return ReadyBuild(file=file, sources=used, origin=origin, unchecked=unchecked, inputs=inputs)
+        return Build(file=file, sources=used, origin=origin, unchecked=unchecked, inputs=inputs)
     for name in ("kustomize", program):  # A forked process would lose the notices about a program.
         programs.find(tree, name)
     if layout.uses_helm:
         programs.find(tree, _HELM)
-    return KustomizeBuild(file=file, sources=used, origin=origin, unchecked=unchecked, layout=layout, flags=flags)
-
-
-def locate_error(tree: Tree, build: KustomizeBuild, error: DocumentError) -> Input:
-    """Attribute a failure to the kustomization, or if Flux generates that, to the resource that kustomize names."""
-    sources = build.layout.sources
-    directory = sources.file.parent
-    if build.file != sources.file:
-        for path in sources.resources:
-            if path.is_relative_to(directory) and f"'./{path.relative_to(directory)}'" in str(error):
-                return Input(tree.name(path), error)
-    return Input(tree.name(build.file), error)
+    chart_files = [path for chart in layout.charts for path in chart.files]
+    return KustomizeBuild(
+        file=file, sources=used, chart_files=chart_files, origin=origin, unchecked=unchecked, layout=layout, flags=flags
+    )
 
 
 class KustomizeRun:
@@ -106,11 +123,11 @@ class KustomizeRun:
         known_apis, possible_apis = self._layout.apis()
         try:
             return Output(self._objects(known_apis))
-        except programs.ProgramError as error:
+        except ProgramError as error:
             if not error.stderr:  # kustomize has not rejected its input, so no other input or option would help.
                 raise
             if possible_apis:
-                with suppress(programs.ProgramError):  # The first failure is reported.
+                with suppress(ProgramError):  # The first failure is reported.
                     objects = self._objects([*known_apis, *possible_apis])
                     return Output(objects, [Unchecked(Reason.NEEDS_CLUSTER, "its APIs", str(error))])
             if self._has_faulty_files():
@@ -146,7 +163,7 @@ class KustomizeRun:
         workspace = self._workspace(apis)
         directory = self._layout.place(sources.file.parent)
         wrapper = json.encode(_wrapper(sources.kustomizations[sources.file], f"../{directory}"))
-        wrapped = replace(workspace, files={**workspace.files, f"{_WRAPPER}/{FILE_NAMES[0]}": wrapper})
+        wrapped = replace(workspace, files={**workspace.files, f"{_WRAPPER}/{files.KUSTOMIZATION_NAMES[0]}": wrapper})
         try:
             traced = [_with_origin(document, self._layout.root) for document in self._render(wrapped, _WRAPPER)]
         except DocumentError:
@@ -193,23 +210,6 @@ def _with_origin(document: Document, root: Path) -> Document:
         return document  # A patch has replaced all annotations.
     local = files.locate(root / posixpath.normpath(path).removeprefix(f"../{ROOT}/"))
     return replace(document, file=string_at(origin, "repo") or str(local))
-
-
-def locate_objects(tree: Tree, build: KustomizeBuild, rendered: Sequence[Document]) -> Iterator[Input]:
-    """Attribute each rendered object to its place in a source file, or else to the start of the kustomization."""
-    sources = build.layout.sources
-    known = {str(path): path for path in sources.files}
-    for document in rendered:
-        paths = [] if document.file else sources.resources  # Without an origin annotation, it may be in any file.
-        if document.file in known:
-            paths = [known[document.file]]
-        kind = group_kind(document.value)
-        written = [candidate for path in paths for candidate in _objects_of_kind(tree, path, kind)]
-        if original := _original(document, written):
-            yield Input(original.file, replace(original, value=document.value))
-        else:
-            file = tree.name(known.get(document.file, build.file))
-            yield Input(file, at_line(file, 1, document))
 
 
 @once_per_tree

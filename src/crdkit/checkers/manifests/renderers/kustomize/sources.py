@@ -22,11 +22,9 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import DocumentError, NoInput
 from crdkit.checkers.manifests.files import Checkout
-from crdkit.checkers.manifests.renderers.ignore_rules import NOTHING_IGNORED, IgnoreRules
 from crdkit.checkers.manifests.renderers.kustomize import remotes
 from crdkit.checkers.manifests.tree import Tree, once_per_tree
 
-FILE_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 RESOURCE_FIELDS: Final = ("resources", "bases")
 _BASE_FIELDS: Final = (*RESOURCE_FIELDS, "components")
 _KINDS: Final = ("", "Kustomization", "Component")
@@ -45,7 +43,9 @@ _REMOTE: Final = re.compile(r"(?i)[a-z+]++://|git::|[\w.-]++@[\w.-]++[:/]|github
 
 def is_kustomization(tree: Tree, path: Path) -> bool:
     """Return whether a file is a kustomize configuration, and not a Flux Kustomization with the same file name."""
-    return path.name in FILE_NAMES and not any("spec" in document.value for document in tree.objects(path))
+    return path.name in files.KUSTOMIZATION_NAMES and not any(
+        "spec" in document.value for document in tree.objects(path)
+    )
 
 
 def read(tree: Tree, file: Path) -> JsonObject:
@@ -118,16 +118,12 @@ def _target(_tree: Tree, checkout: Checkout, directory: Path, name: str) -> _Tar
 class KustomizationInputs:
     """The inputs of the kustomization ``file``, including the remote ones with ``--allow-remote``.
 
-    ``content`` takes the place of the file, which then need not exist. Files that the ``rules`` ignore count as
-    missing. A file that is overlooked here is missing from the workspace, and so cannot be read.
+    A file that is overlooked here is missing from the workspace, and so cannot be read.
     """
 
-    def __init__(
-        self, tree: Tree, file: Path, content: JsonObject | None = None, rules: IgnoreRules = NOTHING_IGNORED
-    ) -> None:
+    def __init__(self, tree: Tree, file: Path) -> None:
         self.file = file
-        self.is_edited = content is not None
-        self.kustomizations = {file: read(tree, file) if content is None else content}
+        self.kustomizations = {file: read(tree, file)}
         """The content of each kustomization, beginning with ``file``."""
         self.resources: list[Path] = []
         """The local manifests."""
@@ -157,7 +153,6 @@ class KustomizationInputs:
         self.checkout = tree.scope(file).checkout
         self.remotes = remotes.of_run(tree)
         self._tree = tree
-        self._rules = rules
         self._seen: set[tuple[Path, str, Path | None]] = set()
         self._pending: list[tuple[Path, Json, Path | None]] = [(file.parent, self.kustomizations[file], None)]
         """The kustomizations and plugin settings to search, each as its directory, content and ``plugin_base``."""
@@ -229,11 +224,10 @@ class KustomizationInputs:
         """Add the file or directory that an entry names, or record that it is missing or must not be read."""
         name = entry.name
         target = self._locate(entry.directory, name.replace("\0", "?"))
-        exists = self._exists(target)
         # A relative path that leaves the checkout could reach other files from the copy that is built.
-        if target.problem and (exists or not Path(name).is_absolute()):
+        if target.problem and (target.exists or not Path(name).is_absolute()):
             self._add_problem(entry.directory, name, target)
-        elif not exists:
+        elif not target.exists:
             if not Path(name).is_absolute():
                 self.directories.add(Path(os.path.commonpath([target.path.parent, entry.directory])))
             if entry.is_listed:
@@ -252,9 +246,6 @@ class KustomizationInputs:
     def _locate(self, directory: Path, name: str) -> _Target:
         return _target(self._tree, self.checkout_of(directory), directory, name)
 
-    def _exists(self, target: _Target) -> bool:
-        return target.exists and bool(self.remotes.containing(target.path) or not self._rules.ignores(target.path))
-
     def _add_problem(self, directory: Path, name: str, target: _Target) -> None:
         download = self.remotes.containing(directory)
         self.problems.append(f"{name} leads out of {self.remotes.urls[download]}" if download else target.problem)
@@ -269,7 +260,7 @@ class KustomizationInputs:
         self.directories.add(directory)
         if entry.field not in _DIRECTORY_FIELDS:
             return
-        found = [target for name in FILE_NAMES if self._exists(target := self._locate(directory, name))]
+        found = [target for name in files.KUSTOMIZATION_NAMES if (target := self._locate(directory, name)).exists]
         if not found:
             self.missing.append(entry.name)
         for target in found:

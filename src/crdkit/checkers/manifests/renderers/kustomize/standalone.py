@@ -1,7 +1,6 @@
-"""Finds the kustomizations in the input, and plans to build each on its own.
+"""Finds the kustomizations in the input, and plans a build for each that no other one includes.
 
-These are fallback builds, which are dropped if Flux or Argo CD turns out to deploy the same files. A file below a
-kustomization that nothing refers to is skipped if it is a patch, and otherwise read as a plain manifest.
+A file below a kustomization that nothing refers to is skipped if it is a patch, and otherwise read as a plain manifest.
 """
 
 from __future__ import annotations
@@ -13,16 +12,16 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.checkers.manifests.identity import group_kind
+from crdkit.checkers.manifests import files, gitops
+from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Origin
-from crdkit.checkers.manifests.renderers import installation, plain
+from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.build import Build
 from crdkit.checkers.manifests.renderers.kustomize import builds
 from crdkit.checkers.manifests.renderers.kustomize.sources import KustomizationInputs, is_kustomization
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
-UNUSED_PATCH: Final = Unchecked(Reason.NOT_DEPLOYED, "patch that no kustomization uses")
 _PATCH_NAME: Final = re.compile(r"(?i)(?<![a-z])patch(?:es)?(?![a-z])")
 
 
@@ -34,8 +33,6 @@ class FoundKustomizations:
     files: list[Path] = field(default_factory=list)
     unlisted: list[Path] = field(default_factory=list)
     """The members of ``files`` that no kustomization refers to, and that are not patches."""
-    uses_flux: bool = False
-    """Whether the input has a Flux Kustomization. Flux lets a kustomization read files outside its directory."""
 
     @property
     def buildable(self) -> list[KustomizationInputs]:
@@ -52,10 +49,7 @@ class FoundKustomizations:
 def find_kustomizations(tree: Tree, paths: Sequence[Path]) -> FoundKustomizations:
     """Return the kustomizations among some files, and record the patches that none of them uses as skipped."""
     by_directory = {path.parent: KustomizationInputs(tree, path) for path in paths if is_kustomization(tree, path)}
-    if not by_directory:
-        return FoundKustomizations()
-    groups = {group_kind(document.value).group for document in tree.objects(*paths)}
-    found = FoundKustomizations(by_directory, uses_flux="kustomize.toolkit.fluxcd.io" in groups)
+    found = FoundKustomizations(by_directory)
     used = {path for inputs in by_directory.values() for path in inputs.files}
     for path in paths:
         if path in used:
@@ -63,26 +57,26 @@ def find_kustomizations(tree: Tree, paths: Sequence[Path]) -> FoundKustomization
         elif directory := _enclosing_directory(tree, found, path):
             found.files.append(path)
             if _is_patch(tree, path, directory):
-                tree.coverage.skip([path], UNUSED_PATCH)
+                tree.coverage.skip([path], files.UNUSED_PATCH)
             else:
                 found.unlisted.append(path)
     return found
 
 
-def plan_kustomizations(tree: Tree, found: FoundKustomizations) -> Iterator[Build]:
-    """Yield a fallback build for each unlisted manifest, and for each kustomization that no other one includes."""
+def plan_kustomizations(tree: Tree, found: FoundKustomizations, written: Sequence[Document]) -> Iterator[Build]:
+    """Yield the builds of the outermost kustomizations, and of the manifests that none of those includes.
+
+    ``written`` has the objects in all files of the input.
+    """
     yield from _plan_files(tree, found, found.unlisted)
+    # Flux lets a kustomization read files outside its directory, and Argo CD can be configured to.
+    uses_gitops = any(gitops.deploys_others(document.value) for document in written)
+    flags = ["--load-restrictor=LoadRestrictionsNone"] if uses_gitops else []
     for inputs in _roots(tree, found.buildable):
         directory = inputs.file.parent
-        flags = [installation.NO_LOAD_RESTRICTIONS] if found.uses_flux else installation.argo_kustomize_flags(tree)
-        build = builds.plan(tree, inputs, Origin(tree.name(directory), tree.overlay(directory)), flags)
-        yield replace(build, is_fallback=True)
-
-
-def plan_unused_components(tree: Tree, found: FoundKustomizations) -> Iterator[Build]:
-    """Yield a fallback build for each manifest of the components that no kustomization includes."""
-    unused = found.resources - {path for inputs in found.buildable for path in inputs.resources}
-    return _plan_files(tree, found, [path for path in found.files if path in unused])
+        yield builds.plan(tree, inputs, Origin(tree.name(directory), tree.overlay(directory)), flags)
+    in_unused_components = found.resources - {path for inputs in found.buildable for path in inputs.resources}
+    yield from _plan_files(tree, found, [path for path in found.files if path in in_unused_components])
 
 
 def _roots(tree: Tree, buildable: list[KustomizationInputs]) -> list[KustomizationInputs]:

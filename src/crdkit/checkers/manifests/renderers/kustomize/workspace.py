@@ -47,12 +47,12 @@ _CHART_HOME: Final = ".charts"
 class Layout:
     """The content of a kustomization's workspace, without the remote resources and charts that are not available.
 
-    With ``inflates_charts``, the charts of ``helmCharts`` are put where kustomize looks for them, so that it downloads
-    nothing. So is the chart of each HelmChartInflationGenerator, if Helm is enabled. The constructor raises `NoInput`
-    or `DocumentError` for an invalid chart.
+    The charts of ``helmCharts`` are put where kustomize looks for them, so that it downloads nothing. So is the chart
+    of each HelmChartInflationGenerator, if Helm is enabled. The constructor raises `NoInput` or `DocumentError` for an
+    invalid chart.
     """
 
-    def __init__(self, tree: Tree, sources: KustomizationInputs, *, inflates_charts: bool) -> None:
+    def __init__(self, tree: Tree, sources: KustomizationInputs) -> None:
         self.omitted: list[Unchecked] = []
         """The remote resources and the charts that are left out, whose absence can make the build fail."""
         self.unchecked: list[Unchecked] = []
@@ -71,14 +71,14 @@ class Layout:
         for file, content in sources.kustomizations.items():
             changed = content if tree.options.allow_remote else self._without_remote_resources(content)
             spelled = helm_charts.spelled(changed, "helmCharts", "helmGlobals")
-            if inflates_charts and items_at(spelled, "helmCharts"):
+            if items_at(spelled, "helmCharts"):
                 changed = self._with_charts(file.parent, spelled)
             contents[file] = changed
         has_flag = any(flag.startswith(ENABLE_HELM) for flag in tree.options.kustomize_option)
         self.uses_helm = bool(self.charts) or has_flag
         for file, content in sources.kustomizations.items():
             changed = self._redirected(file.parent, contents[file])
-            if changed != content or (file == sources.file and sources.is_edited):
+            if changed != content:
                 self._generated[file] = json.encode(changed)
         for place, directory in sources.plugin_files.items():
             if (text := self._plugins(directory, tree.read(sources.places[place]))) is not None:
@@ -95,7 +95,7 @@ class Layout:
         known: set[str] = set()
         possible: set[str] = set()
         for chart in self.charts:
-            chart_known, chart_possible = capabilities.apis(self._tree, chart, is_deployed=True)
+            chart_known, chart_possible = capabilities.apis(self._tree, chart)
             known.update(chart_known)
             possible.update(chart_possible)
         return sorted(known), sorted(possible)
@@ -204,7 +204,7 @@ class Layout:
         place = Path(f"{name}-{version}", name) if repository and version else Path(name)
         local = home / place
         try:
-            if repository and not files.is_file(local / charts.CHART):
+            if repository and not files.is_file(local / files.CHART):
                 chart = charts.remote(self._tree, repository, name, version)
             else:
                 checkout = self.sources.checkout_of(directory)

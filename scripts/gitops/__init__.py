@@ -1,1 +1,0 @@
-"""Small repositories that are deployed with Argo CD, Flux, Helm or kubectl, and checked with ``crdkit validate``."""

@@ -1,1 +1,0 @@
-"""Renders what Argo CD Applications and ApplicationSets deploy."""
