@@ -100,9 +100,9 @@ class Revision:
         """Return whether a CRD that ``other`` has may be missing here only because input was not rendered.
 
         That is so if nothing at all was read here, or if the place in which ``other`` has the CRD has failed here: its
-        file, its kustomization or its submodule. For example, ``other`` gets the CRD from the kustomization
-        ``config/crd``, and here a kustomization in a directory ``crd`` does not build. Only the last part of each path
-        is compared, because the revisions can be in different directories.
+        file, its kustomization, its submodule, or its HelmRelease in a stream. For example, ``other`` gets the CRD from
+        the kustomization ``config/crd``, and here a kustomization in a directory ``crd`` does not build. Only the last
+        part of each path is compared, because the revisions can be in different directories.
         """
         if name in self.documents:
             return False
@@ -114,10 +114,11 @@ class Revision:
         submodules = {
             _path(entry.file).name for entry in self.manifests.unrendered if entry.cause.reason is Reason.NO_SUBMODULE
         }
+        releases = {entry.name for entry in self.manifests.unrendered if entry.cause.reason is Reason.NOT_IN_STREAM}
         for copy in other.copies.get(name, []):
             file = _path(copy.file)
             overlay = copy.origin.overlay.path
-            if file.name in failed_files or submodules.intersection(file.parts):
+            if file.name in failed_files or submodules.intersection(file.parts) or copy.origin.label in releases:
                 return True
             if overlay and not copy.template and Path(overlay).name in directories:
                 return True

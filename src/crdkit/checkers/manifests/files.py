@@ -271,6 +271,11 @@ def is_file(path: Path) -> bool:
     return os.path.isfile(path)  # noqa: PTH113
 
 
+def is_pipe(path: Path) -> bool:
+    """Return whether a path is standard input or a pipe such as ``<(COMMAND)``, which can be read only once."""
+    return str(path) == STDIN or path.is_fifo()
+
+
 def locate(file: str | Path) -> Path:
     """Return the path that identifies a file: links in its directory are resolved, but the file itself is not."""
     return real(Path(file).parent) / Path(file).name

@@ -46,6 +46,8 @@ class Origin(NamedTuple):
     tool: Tool = Tool.UNKNOWN
     is_server_side: bool = False
     """Whether the tool is Helm 4, which uses server-side apply."""
+    is_stream: bool = False
+    """Whether the object comes from a pipe, and so has been rendered already."""
 
 
 PLAIN: Final = Origin()

@@ -51,6 +51,13 @@ class Manifests:
         return [Finding(Subject(file, -1), line, Severity.WARNING, "", text) for file, line, text in entries]
 
     @property
+    def hints(self) -> list[str]:
+        """The advice for files that have Flux or Argo CD objects, which a report gives once."""
+        if not any(entry.cause.reason is Reason.NEEDS_RENDERER for entry in self.unrendered):
+            return []
+        return ["What the Flux or Argo CD objects deploy was not checked. docs/guides/gitops.md shows how to do that."]
+
+    @property
     def files(self) -> dict[str, Unchecked | None]:
         """Every file, with the reason why it was skipped, or None if it was used."""
         return self.skipped | dict.fromkeys(self.used)
@@ -59,6 +66,7 @@ class Manifests:
         """Add the files and the warnings to a report. With ``fail_on_unchecked``, add errors instead of warnings."""
         report.files |= self.files
         report.add_release(self.kube)
+        report.hints += [hint for hint in self.hints if hint not in report.hints]
         if not self.fail_on_unchecked:
             report.findings += self.warnings
             return

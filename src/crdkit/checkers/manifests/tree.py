@@ -142,7 +142,7 @@ class Tree:
             content = documents.read_bytes(str(path))
         except OSError as error:
             raise NoInput(f"cannot read {self.name(path)}: {error.strerror}") from error
-        if str(path) == documents.STDIN or path.is_fifo():
+        if files.is_pipe(path):
             self.options.pipes[path] = content
         return content
 
@@ -153,7 +153,7 @@ class Tree:
     def read(self, path: Path) -> list[Input]:
         """Return the documents and parse errors in a file. Raises `NoInput` if it is unreadable."""
         if path not in self._parsed:
-            self._parsed[path] = documents.parse(self.content(path), self._report_name(path), 1, self._read_yaml)
+            self._parsed[path] = documents.parse(self.content(path), self.report_name(path), 1, self._read_yaml)
         return self._parsed[path]
 
     def read_all(self, paths: Sequence[Path]) -> None:
@@ -166,7 +166,7 @@ class Tree:
         ]
         self.progress.begin("Reading", len(pieces))
         tasks = [
-            partial(documents.parse, data, self._report_name(path), line, self._read_yaml)
+            partial(documents.parse, data, self.report_name(path), line, self._read_yaml)
             for path, (data, line) in pieces
         ]
         for (path, _), inputs in zip(pieces, parallel.run_all(tasks, self.options.jobs, self.progress), strict=True):
@@ -177,7 +177,8 @@ class Tree:
         """The YAML parser. Only validation caches its results, so that the pytest fixture leaves no files behind."""
         return self.cache.read_yaml if self.options.is_validation else documents.read_yaml
 
-    def _report_name(self, path: Path) -> str:
+    def report_name(self, path: Path) -> str:
+        """Return the `name` of a file, or ``<stdin>`` for standard input."""
         return "<stdin>" if str(path) == documents.STDIN else self.name(path)
 
     def objects(self, *paths: Path) -> list[Document]:

@@ -23,7 +23,8 @@ class Reason(enum.Enum):
 
     NOT_DEPLOYED = "probably not deployed", "use --exclude, or name its path to check it as a plain manifest"
     NOT_IN_INPUT = "not in the input", "correct it, or add it to the paths to check"
-    NEEDS_RENDERER = "what it deploys is not rendered", "validate the output of a renderer for Flux or Argo CD"
+    NEEDS_RENDERER = "needs a renderer for Flux or Argo CD", "pipe the rendered manifests to crdkit"
+    NOT_IN_STREAM = "the stream has nothing that it deploys", "see whether the renderer has failed or skipped it"
     NO_CRD = "no CRD for {}", "use --crds"
     INEXACT_CRD = "the CRD may differ", "give the cluster's CRD with an earlier --crds"
     NEEDS_REMOTE = "not downloaded", "use --allow-remote"

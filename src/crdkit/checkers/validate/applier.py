@@ -24,7 +24,7 @@ from crdkit.checkers.validate.crd_sources.crd_cache import without_placeholder_c
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Step, is_test_file
 from crdkit.checkers.validate.relations import definitions
-from crdkit.checkers.validate.unknown_values.placeholders import is_encrypted
+from crdkit.checkers.validate.unknown_values.secrets import is_encrypted
 
 _DEPLOYER: Final = DeployClient(Method.CLIENT_SIDE, "kubectl-client-side-apply", annotates=False)
 _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")

@@ -58,6 +58,21 @@ async def uncertain_errors(
     return uncertain
 
 
+def patched_errors(
+    step: Step, result: ValidationResult, patches: Sequence[set[str]]
+) -> dict[ValidationError, Unchecked]:
+    """Return the errors that Flux or Argo CD may correct, since a patch names both the object's kind and the field.
+
+    For example, a Kustomization may give all HelmReleases their ``interval``. ``patches`` has the words in each patch.
+    """
+    uncertain = {}
+    for error in result.errors:
+        field = next((key for key in reversed(error.path) if isinstance(key, str)), "")
+        if any({step.key.group_kind.kind, field} <= words for words in patches):
+            uncertain[error] = Unchecked(Reason.NEEDS_RENDERER, f"a patch may change {field}")
+    return uncertain
+
+
 def _errors(result: ValidationResult, settings: Settings) -> list[ValidationError]:
     """Return the errors of a response. Unknown fields are among them if field validation is strict."""
     is_strict = settings.validation is FieldValidation.STRICT

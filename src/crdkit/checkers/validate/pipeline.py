@@ -162,11 +162,7 @@ def _hints(options: Options, manifests: Manifests) -> Iterator[str]:
     """Yield advice on the options that are missing or have no effect."""
     if any(entry.cause.reason is Reason.NEEDS_REMOTE for entry in manifests.unrendered):
         yield "To fetch the charts and bases that are not in the checkout, add: --allow-remote"
-    if any(entry.cause.reason is Reason.NEEDS_RENDERER for entry in manifests.unrendered):
-        yield (
-            "What the Flux or Argo CD objects deploy was not checked. Render it, and pipe it to 'crdkit validate -';"
-            " see docs/guides/gitops.md"
-        )
+    yield from manifests.hints
     kinds = {group_kind(document.value) for document in documents.objects(manifests.inputs)}
     names = {name.lower(): name for kind in sorted(kinds) for name in (kind.kind, str(kind))}
     for ignored in options.settings.ignore_kinds:

@@ -19,7 +19,7 @@ from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.checkers.dry_run.cluster import without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.manifests import variables
+from crdkit.checkers.manifests import gitops, variables
 from crdkit.checkers.manifests.documents import Document, Input, objects
 from crdkit.checkers.manifests.identity import (
     GroupKind,
@@ -144,6 +144,9 @@ class Plan:
         for kind in all_kinds(kube):
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
+        written = [document.value for document in objects(inputs) if not document.origin.is_stream]
+        self.patches = [words for manifest in written for words in gitops.patch_words(manifest)]
+        """The words in each patch that Flux or Argo CD would apply to some files of the input."""
         self._learn_kinds(_values([*against, *inputs]))
         items = [(Role.CHECKED, item) for item in inputs]
         items += [(Role.EXISTING, item) for item in against]

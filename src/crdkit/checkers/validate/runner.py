@@ -35,7 +35,7 @@ from crdkit.checkers.validate.crd_sources import json_schemas
 from crdkit.checkers.validate.plan import Plan, Role, Step, is_test_file, missing_identity_field
 from crdkit.checkers.validate.sender import Sender
 from crdkit.checkers.validate.settings import Settings
-from crdkit.checkers.validate.unknown_values import placeholders
+from crdkit.checkers.validate.unknown_values import placeholders, secrets
 
 _CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
 _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
@@ -50,6 +50,7 @@ class Runner:
         self._cluster = cluster
         self._steps = steps
         self._kinds = plan.kinds
+        self._patches = plan.patches
         self._settings = settings
         self._report = report
         self._sender = Sender(cluster, steps, plan, settings)
@@ -108,6 +109,7 @@ class Runner:
         if step.document.is_approximate:
             outcome = outcome._replace(result=assumptions.without_placeholder_errors(step.document, outcome.result))
         uncertain = await assumptions.uncertain_errors(prepared, outcome.result, self._sender, self._settings)
+        uncertain |= assumptions.patched_errors(prepared, outcome.result, self._patches)
         self._add_findings(prepared, outcome, uncertain, report)
         self._add_advice(prepared, outcome.result, report)
         if report is self._report and not step.document.is_approximate:
@@ -123,7 +125,7 @@ class Runner:
         kind = step.key.group_kind
         if is_test_file(manifest):
             return Unchecked(Reason.NO_OBJECTS, "input of crdkit test")
-        if placeholders.is_encrypted(manifest) and kind.kind.startswith("ENC["):
+        if secrets.is_encrypted(manifest) and kind.kind.startswith("ENC["):
             return Unchecked(Reason.NEEDS_CLUSTER, "encrypted with SOPS")
         if problem := self._sender.unusable_crds.get(kind):
             return Unchecked(Reason.OTHER_FINDING, f"the CRD for {kind} {problem}")

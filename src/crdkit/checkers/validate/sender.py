@@ -25,7 +25,7 @@ from crdkit.checkers.validate import delivery, pods, updates
 from crdkit.checkers.validate.crd_sources import crd_cache
 from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
 from crdkit.checkers.validate.settings import Settings
-from crdkit.checkers.validate.unknown_values import guesses, placeholders
+from crdkit.checkers.validate.unknown_values import guesses, placeholders, secrets
 
 _STORAGE_CLASS: Final = GroupKind("storage.k8s.io", "StorageClass")
 
@@ -134,7 +134,7 @@ class Sender:
             return ""
         if (resource := self._cluster.find(old)) is None:
             return unknown_kinds.not_served(old, {}).message
-        if step.is_webhook_configuration or placeholders.is_encrypted(old):
+        if step.is_webhook_configuration or secrets.is_encrypted(old):
             return ""
         uses_webhook = self._cluster.uses_conversion_webhook(resource)
         if uses_webhook and old["apiVersion"] != new["apiVersion"]:

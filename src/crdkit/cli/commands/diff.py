@@ -82,8 +82,8 @@ def diff(
     An added version is compared with the others. The same change in several fields is listed once, with its places.
     For a chart, the report says if helm upgrade deletes a CRD, skips it or fails.
 
-    OLD and NEW are each a file, a directory, a URL, cluster:[CONTEXT] or a git REVISION:PATH. Kustomizations and Helm
-    charts are rendered.
+    OLD and NEW are each a file, a directory, a pipe, a URL, cluster:[CONTEXT] or a git REVISION:PATH. Kustomizations
+    and Helm charts are rendered.
 
     One argument can be just a git revision. For example, "v1.0.0 config/crd" compares config/crd in v1.0.0 with your
     files. If OLD is a branch, crdkit uses the commit at which your work branched off from it.
@@ -106,6 +106,8 @@ def diff(
     for manifests in read:
         found = _unchecked(manifests, fail_on, hides_crds=bool(lost) and manifests is revisions[1].manifests)
         unchecked += [finding for finding in found if finding not in unchecked]
+    for hint in revisions[1].manifests.hints or revisions[0].manifests.hints:
+        reporting.warn(hint)
     ignored_fields = values["ignore_field"]
     ignored_versions = values["ignore_version"]
     relevant = [change for change in changes if not findings.is_ignored(change, ignored_fields, ignored_versions)]

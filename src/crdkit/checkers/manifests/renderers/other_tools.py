@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
-from crdkit.checkers.manifests import documents, files, gitops
+from crdkit.checkers.manifests import documents, files, gitops, streams
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.manifests.renderers import plain
@@ -179,11 +179,13 @@ def is_base_of_bundle(manifest: JsonObject) -> bool:
 
 def unrendered(inputs: Iterable[Input]) -> list[Unrendered]:
     """Return an entry for each object that deploys others, which crdkit does not render."""
+    objects = list(documents.objects(inputs))
     found = []
-    for document in documents.objects(inputs):
+    for document in objects:
         group, kind = group_kind(document.value)
-        if gitops.deploys_others(document.value):
-            found.append(Unrendered.of(document, Unchecked(Reason.NEEDS_RENDERER)))
+        if gitops.deploys_others(document.value) and not document.origin.is_stream:
+            found.append(Unrendered.of(document, Unchecked(Reason.NEEDS_RENDERER, "what it deploys")))
         elif kind in _NOT_RENDERED.get(group, ()) and not is_base_of_bundle(document.value):
             found.append(Unrendered.of(document, Unchecked(Reason.UNSUPPORTED, kind)))
-    return found
+    streamed = [document for document in objects if document.origin.is_stream]
+    return found + [Unrendered.of(item, Unchecked(Reason.NOT_IN_STREAM)) for item in streams.without_output(streamed)]

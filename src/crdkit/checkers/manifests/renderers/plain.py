@@ -20,7 +20,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.kinds import all_kinds
-from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests import documents, files, streams
 from crdkit.checkers.manifests.documents import Document, NoInput, ScanResult
 from crdkit.checkers.manifests.git_repository import GitError, GitRepository, NoRepository
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
@@ -39,9 +39,11 @@ _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 def plan(tree: Tree, path: Path, origin: Origin = PLAIN) -> Build:
     """Return the build that reads a file as it is.
 
-    Documents that are ytt templates are left out, unless the user named the file.
+    Documents that are ytt templates are left out, unless the user named the file. Raises `NoInput` for an empty pipe.
     """
     inputs = tree.read(path)
+    if files.is_pipe(path):
+        inputs = streams.read(tree.report_name(path), tree.content(path), inputs)
     build = Build(file=path, sources=[path], origin=origin, inputs=inputs)
     if path in tree.named or str(path) == documents.STDIN or not _YTT_FILE.search(tree.content(path)):
         return build
@@ -72,6 +74,8 @@ def _ytt_lines(content: bytes) -> set[int]:
 
 def accept(tree: Tree, path: Path) -> bool:
     """Return whether a file has manifests. If not, record why it is skipped."""
+    if files.is_pipe(path):
+        return True
     if not tree.read(path):
         cause = Unchecked(Reason.NO_OBJECTS, "empty")
     elif has_manifests(tree, path):

@@ -9,6 +9,7 @@ from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import exclusions
+from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import defined_kind
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Tool
 from crdkit.checkers.report.findings import Finding
@@ -32,7 +33,7 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
         if document.is_in_base or (not step.is_context and (step.role is Role.EXISTING or document.is_create_only)):
             continue
         overlay = NO_OVERLAY if is_one_cluster else step.overlay
-        unit = "" if step.is_context else document.origin.label or _applied_with(document.file)
+        unit = "" if step.is_context else _applied_with(document)
         scope = step.key, step.role, overlay, unit
         previous = seen.get(scope)
         seen[scope] = step
@@ -45,12 +46,16 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
             yield step.finding(ROOT, f"{message}; the last definition is used")
 
 
-def _applied_with(file: str) -> str:
-    """Return a name that the plain manifests which are applied together share: usually their directory.
+def _applied_with(document: Document) -> str:
+    """Return a name that the manifests which are applied together share: their rendering, or else their directory.
 
-    In a directory such as ``examples`` or ``tests``, each file stands alone, so the name is the file's.
+    Each stream stands alone, and so does each file in a directory such as ``examples`` or ``tests``.
     """
-    return file if exclusions.test_directory(file) else str(PurePath(file).parent)
+    if document.origin.is_stream:
+        return document.file
+    if document.origin.label:
+        return document.origin.label
+    return document.file if exclusions.test_directory(document.file) else str(PurePath(document.file).parent)
 
 
 def installed_too_early(steps: Sequence[Step], checked: Sequence[Step]) -> Iterator[Finding]:

@@ -1,8 +1,8 @@
 """Finds the errors that an object has whatever its unknown values are, by trying several guesses for each.
 
-An *unknown value* is a string with a variable that has no value, such as ``${SIZE}Gi``, or one that SOPS has encrypted.
-An *attempt* sends the object with one guess for each unknown value. A guess of None leaves the field out. The search
-changes one guess at a time, and keeps the attempt with which the server gets furthest.
+An *unknown value* is a string with a variable that has no value, such as ``${SIZE}Gi``, or with a secret that is
+encrypted or masked. An *attempt* sends the object with one guess for each unknown value. A guess of None leaves the
+field out. The search changes one guess at a time, and keeps the attempt with which the server gets furthest.
 
 An error of that attempt is dropped if it is about an unknown value, if its CEL rule reads one, or if it disappears with
 other guesses. The guesses do not come from `samples`, because they must fit the known text around them, and built-in
@@ -12,7 +12,6 @@ kinds have their constraints in code rather than in a schema.
 from __future__ import annotations
 
 import enum
-import re
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from typing import Final, NamedTuple
@@ -24,9 +23,9 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of, says_rules_were_skipped
 from crdkit.checkers.manifests import variables
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.validate.unknown_values import secrets
 
-_CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
-"""A value that SOPS has encrypted."""
 _TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
 """Guesses that suit common strings: a name, numbers, a duration, an IP address, ``{}`` in base64, and JSON."""
 _DATA_TEXTS: Final = ("e30=", "10.0.0.1", "1s", "1000", "1", "0", "a")
@@ -119,23 +118,20 @@ class _Attempt(NamedTuple):
 
 
 class Search:
-    """Looks for the best guesses for the variables ``names`` in a manifest, and for its encrypted values."""
+    """Looks for the best guesses for the ``unresolved`` variables in a manifest, and for the secrets that it hides."""
 
-    def __init__(
-        self, manifest: JsonObject, names: frozenset[str], target: Target, *, is_encrypted: bool = False
-    ) -> None:
-        self._names = names
+    def __init__(self, document: Document, target: Target) -> None:
+        self._names = document.unresolved or frozenset()
         self._target = target
-        self._manifest: JsonObject = self._with_guessed_keys(manifest)
+        self._manifest: JsonObject = self._with_guessed_keys(secrets.without_sops(document.value))
+        hidden = secrets.hidden_values(document)
         self._known = dict(scalars(self._manifest))
         self._unknown: dict[FieldPath, list[str]] = {}
         """The known text around the unknown parts of each value."""
         for path, value in list(self._known.items()):
             if not isinstance(value, str) or path in (("apiVersion",), ("kind",)):
                 continue
-            marked = self._substituted(value, _GAP)
-            if is_encrypted and _CIPHERTEXT.fullmatch(value):
-                marked = _GAP
+            marked = self._substituted(_GAP.join(hidden.get(path, [value])), _GAP)
             if _GAP in marked:
                 self._unknown[path] = marked.split(_GAP)
                 del self._known[path]

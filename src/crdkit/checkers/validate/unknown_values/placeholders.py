@@ -1,18 +1,19 @@
-"""Validates objects in which some values are unknown: encrypted with SOPS, or variables without a value."""
+"""Validates objects in which some values are unknown: hidden secrets, or variables without a value."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.decode_errors import UnknownField
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate.unknown_values import guesses
+from crdkit.checkers.validate.unknown_values import guesses, secrets
 
 
 class Outcome(NamedTuple):
@@ -29,20 +30,15 @@ class Outcome(NamedTuple):
     """Why the old version could not be stored, so that the manifest was validated as a create."""
 
 
-def is_encrypted(manifest: JsonObject) -> bool:
-    """Return whether a manifest has the metadata that SOPS adds when it encrypts one."""
-    return isinstance(manifest.get("sops"), dict) and b"ENC[" in json.encode(manifest)
-
-
 async def check(document: Document, target: guesses.Target) -> Outcome:
     """Validate an object, and return the response without the errors that its unknown values may cause.
 
-    An encrypted object gets guesses at once. Any other object is first sent as it is written. If it is accepted and no
-    substitution was run on it, ``${NAME}`` is taken to be literal text. Otherwise its variables get their defaults, and
-    those without a default get guesses.
+    An object with hidden secrets gets guesses at once. Any other is first sent as it is written. If it is accepted and
+    no substitution was run on it, ``${NAME}`` is taken to be literal text. Otherwise its variables get their defaults,
+    and those without a default get guesses.
     """
-    if is_encrypted(document.value):
-        return await _check_encrypted(variables.substitute(document, {}), target)
+    if secrets.is_encrypted(document.value) or secrets.hidden_values(document):
+        return await _check_with_secrets(variables.substitute(document, {}), target)
     literal = await target.send(document.value, final=True)
     if literal.accepted and document.unresolved is None:  # In a shell script, ${NAME} is meant literally.
         return Outcome(literal)
@@ -54,12 +50,15 @@ async def check(document: Document, target: guesses.Target) -> Outcome:
     return Outcome(literal)
 
 
-async def _check_encrypted(document: Document, target: guesses.Target) -> Outcome:
-    """Check an object with guesses for its encrypted values, and without ``sops``, which decryption removes."""
-    manifest = {name: value for name, value in document.value.items() if name != "sops"}
-    search = guesses.Search(manifest, document.unresolved or frozenset(), target, is_encrypted=True)
-    encrypted = ", ".join(map(format_path, search.fields)) or "keys"
-    return Outcome(await search.run(), Unchecked(Reason.NEEDS_CLUSTER, f"encrypted with SOPS: {encrypted}"))
+async def _check_with_secrets(document: Document, target: guesses.Target) -> Outcome:
+    """Check an object with guesses for its encrypted and masked values."""
+    search = guesses.Search(document, target)
+    result = await search.run()
+    if document.value.get("kind") == "Secret":  # The server warns that a placeholder is no certificate.
+        result = replace(result, warnings=[warning for warning in result.warnings if isinstance(warning, UnknownField)])
+    state = "encrypted with SOPS" if secrets.is_encrypted(document.value) else "a placeholder for a secret"
+    fields = ", ".join(map(format_path, search.fields)) or "keys"
+    return Outcome(result, Unchecked(Reason.NEEDS_CLUSTER, f"{state}: {fields}"))
 
 
 async def _check_unresolved(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
@@ -68,7 +67,7 @@ async def _check_unresolved(document: Document, literal: ValidationResult, targe
     ``literal`` is the response to the object as it is written. A warning is added if the guesses change its errors.
     """
     names = document.unresolved or frozenset()
-    search = guesses.Search(document.value, names, target)
+    search = guesses.Search(document, target)
     reason = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(map(format_path, search.fields)) or "keys")
     result = literal if literal.accepted else await search.run()
     settings = " ".join(f"--substitute {name}=VALUE" for name in sorted(names))
