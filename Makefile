@@ -89,12 +89,6 @@ differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-a
 	KUBE_RELEASE=$(KUBE) $(BIN)/pytest -q --require-programs tests/differential
 	KUBE_RELEASE=$(KUBE) $(BIN)/python -m scripts.differential $(DIFFERENTIAL)
 
-.PHONY: differential-gitops
-differential-gitops: $(STAMP) ## Give small repositories to crdkit, Argo CD, Flux and Helm; pass options as GITOPS="--record flux"
-	scripts/install-tools '$(TOOLS)' gitops
-	PATH='$(TOOLS)/gitops/bin':"$$PATH" unshare --map-root-user --net \
-		sh -c 'ip link set lo up && $(BIN)/python -m scripts.gitops $(GITOPS)'
-
 .PHONY: conformance
 conformance: $(STAMP) tools ## Run Kubernetes' conformance specs of KUBE against crdkit; pass options as CONFORMANCE="--focus Watchers"
 	$(BIN)/python -m scripts.conformance $(KUBE) $(CONFORMANCE)

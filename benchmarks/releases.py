@@ -1,4 +1,4 @@
-"""CPU time of ``crdkit validate`` on a Flux repository: with an empty cache, a second time, and on a pull request."""
+"""CPU time of ``crdkit validate`` on a repository: with an empty cache, a second time, and on a pull request."""
 
 from __future__ import annotations
 
@@ -18,15 +18,14 @@ from benchmarks.results import Row, Skipped
 from benchmarks.server import child_environment
 
 COUNT: Final = 50
-"""The number of HelmReleases, and of kustomizations."""
+"""The number of value files, and of kustomizations."""
 _ROUNDS: Final = 3
 _VALUES: Final = {"ingress": {"enabled": True}, "autoscaling": {"enabled": True}}
-_SOURCE: Final = {"kind": "GitRepository", "name": "fleet", "namespace": "flux-system"}
 _COMMIT: Final = "-c user.name=a -c user.email=a@example.com commit --quiet --message=base"
 
 
 def measure(_seconds: float, count: int = COUNT, rounds: int = _ROUNDS) -> Iterator[Row]:
-    """Measure kustomizations that each have a workload and a release of the chart from ``helm create``.
+    """Measure kustomizations that each have a workload, and as many releases of the chart from ``helm create``.
 
     Raises `Skipped`.
     """
@@ -60,13 +59,10 @@ def measure(_seconds: float, count: int = COUNT, rounds: int = _ROUNDS) -> Itera
 def _write_application(repository: Path, name: str, replicas: int) -> None:
     pod = {"metadata": {"labels": {"app": "worker"}}, "spec": {"containers": [{"name": "worker", "image": "worker:1"}]}}
     workload = {"replicas": replicas, "selector": {"matchLabels": {"app": "worker"}}, "template": pod}
-    release = {"chart": {"spec": {"chart": "./web", "sourceRef": _SOURCE}}, "values": _VALUES}
-    kustomization = {"path": f"./apps/{name}", "sourceRef": _SOURCE}
     files = {
-        f"cluster/{name}.yaml": _object("kustomize.toolkit.fluxcd.io/v1", "Kustomization", name, kustomization),
-        f"apps/{name}/kustomization.yaml": {"namespace": name, "resources": ["worker.yaml", "release.yaml"]},
+        f"apps/{name}/kustomization.yaml": {"namespace": name, "resources": ["worker.yaml"]},
         f"apps/{name}/worker.yaml": _object("apps/v1", "Deployment", "worker", workload),
-        f"apps/{name}/release.yaml": _object("helm.toolkit.fluxcd.io/v2", "HelmRelease", name, release),
+        f"web/ci/{name}-values.yaml": _VALUES | {"fullnameOverride": name},
     }
     for path, content in files.items():
         (repository / path).parent.mkdir(parents=True, exist_ok=True)

@@ -23,7 +23,6 @@ jobs:
           - {python: "3.11", make: tools compat}
           - {python: "3.11", make: conformance}
           - {python: "3.11", make: differential}
-          - {python: "3.11", make: differential-gitops}
           - {python: "3.11", make: fuzz}
           - {python: "3.11", make: soak}
     steps:
@@ -36,7 +35,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # Ubuntu 24.04 restricts unprivileged user namespaces, which conformance and differential-gitops need.
+      # Ubuntu 24.04 restricts unprivileged user namespaces, which conformance needs.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make ${{ matrix.make }}
 

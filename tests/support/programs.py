@@ -27,6 +27,7 @@ def _has_kustomize() -> bool:
 needs_etcd = Requirement.ETCD.skip_unless(etcd.PROGRAM)
 needs_kubectl = Requirement.KUBECTL.skip_unless(version_of("kubectl", "version", "--client") >= OLDEST_KUBECTL)
 needs_kustomize = Requirement.KUBECTL.skip_unless(_has_kustomize())
+needs_flux = Requirement.FLUX.skip_unless(shutil.which("flux"))
 needs_helm = Requirement.HELM.skip_unless(version_of("helm", "version", "--short") >= OLDEST_HELM)
 
 

@@ -16,6 +16,7 @@ class Requirement(StrEnum):
     CHROMIUM = "Chromium"
     CONTROL_PLANE = "Kubernetes' controllers"
     ETCD = "etcd"
+    FLUX = "the flux command"
     GO = "Go"
     HELM = "Helm"
     KUBECTL = "kubectl"
@@ -53,6 +54,7 @@ INSTALLABLE: Final = frozenset(
         Requirement.CHROMIUM,
         Requirement.CONTROL_PLANE,
         Requirement.ETCD,
+        Requirement.FLUX,
         Requirement.GO,
         Requirement.HELM,
         Requirement.KUBECTL,

@@ -18,24 +18,24 @@ from crdkit.checkers.manifests.cache import Cache, CacheEntry, Rendered
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.sandbox import processes
 from crdkit.checkers.sandbox.processes import Command
-from tests.support.checkers.charts import application, chart, helm_release
+from tests.support.checkers.charts import chart
 from tests.support.checkers.crontabs import make_crd
-from tests.support.checkers.repository import commit, config_map, deployed, errors, flux, load, write
+from tests.support.checkers.repository import commit, config_map, deployed, errors, load, write
 from tests.support.programs import needs_helm, needs_kustomize
 from tests.support.requirements import Requirement
 
 needs_root = Requirement.ROOT.skip_unless(sys.platform == "linux" and os.geteuid() == 0)
 PARTS = (
-    *(".Values.a", ".Release.Name", '.Files.Get "file.txt"', 'include "helper" .', ".Chart.Version"),
+    *(".Values.a", ".Values.b", ".Release.Name", '.Files.Get "file.txt"', 'include "helper" .', ".Chart.Version"),
     *(".Capabilities.KubeVersion.Minor", '.Capabilities.APIVersions.Has "example.com/v1"'),
 )
 TEMPLATE = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: x" + "".join(
     f"{{{{ {part} }}}}" for part in PARTS
 )
 CHART = chart(template=TEMPLATE, dependencies=[{"name": "lib", "version": "1.0.0", "repository": "file://../lib"}])
-CHART |= {"c/file.txt": "a", "c/extra.yaml": "b: c", "c/parameter": "a"}
+CHART |= {"c/file.txt": "a", "c/extra.yaml": "c: d"}
 CHART |= chart("lib", "", type="library") | {"lib/templates/_a.tpl": '{{ define "helper" }}a{{ end }}'}
-APPLICATION = application(helm={"valueFiles": ["extra.yaml"]})
+READING = {"helm_values": ("extra.yaml",), "helm_option": ("--set-file=b=text",)}
 KUSTOMIZATION = {
     "k/kustomization.yaml": {
         "resources": ["../base"],
@@ -76,29 +76,26 @@ def runs(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 @pytest.mark.slow
 @needs_helm
 @pytest.mark.parametrize(
-    ("owner", "change", "options"),
+    ("change", "options"),
     [
-        (APPLICATION, {"c/templates/a.yaml": TEMPLATE + "b"}, {}),
-        (APPLICATION, {"c/values.yaml": "a: b"}, {}),
-        (APPLICATION, {"c/file.txt": "b"}, {}),
-        (APPLICATION, {"c/.helmignore": "file.txt"}, {}),
-        (APPLICATION, {"c/Chart.yaml": CHART["c/Chart.yaml"] | {"version": "2.0.0"}}, {}),
-        (APPLICATION, {"lib/templates/_a.tpl": '{{ define "helper" }}b{{ end }}'}, {}),
-        (APPLICATION, {"c/extra.yaml": "a: b"}, {}),
-        (APPLICATION, {"c/.argocd-source.yaml": {"helm": {"releaseName": "b"}}}, {}),
-        (APPLICATION, {"crd.yaml": make_crd()}, {}),
-        (APPLICATION, {}, {"kube": KubeVersion.parse("1.33")}),
-        (application(helm={"fileParameters": [{"name": "a", "path": "/text"}]}), {"text": "b"}, {}),
-        (helm_release(values={"a": "${A}"}), {}, {"substitute": ("A=b",)}),
-        (helm_release(), {"owner.yaml": helm_release(values={"a": "b"})}, {}),
-        ("", {}, {"helm_option": ("--set=a=b",)}),
+        ({"c/templates/a.yaml": TEMPLATE + "b"}, {}),
+        ({"c/values.yaml": "a: b"}, {}),
+        ({"c/file.txt": "b"}, {}),
+        ({"c/.helmignore": "file.txt"}, {}),
+        ({"c/Chart.yaml": CHART["c/Chart.yaml"] | {"version": "2.0.0"}}, {}),
+        ({"lib/templates/_a.tpl": '{{ define "helper" }}b{{ end }}'}, {}),
+        ({"c/extra.yaml": "a: b"}, {}),
+        ({"crd.yaml": make_crd()}, {}),
+        ({}, {"kube": KubeVersion.parse("1.33")}),
+        ({"text": "b"}, {}),
+        ({}, {"helm_option": (*READING["helm_option"], "--set=a=b")}),
     ],
 )
-def test_each_input_of_a_chart_counts(owner: object, change: dict[str, Any], options: dict[str, Any]) -> None:
-    write(CHART | {"owner.yaml": owner, "text": "a"})
-    before = deployed("ConfigMap")
+def test_each_input_of_a_chart_counts(change: dict[str, Any], options: dict[str, Any]) -> None:
+    write(CHART | {"text": "a"})
+    before = deployed("ConfigMap", **READING)
     write(change)
-    assert deployed("ConfigMap", **options) not in (before, [])
+    assert deployed("ConfigMap", **READING | options) not in (before, [])
 
 
 @pytest.mark.slow
@@ -111,15 +108,13 @@ def test_each_input_of_a_chart_counts(owner: object, change: dict[str, Any], opt
         {"base/a.yaml": config_map("a", a="b")},
         {"base/kustomization.yaml": {"resources": ["a.yaml"], "nameSuffix": "b"}},
         {"part/kustomization.yaml": KUSTOMIZATION["part/kustomization.yaml"] | {"namespace": "b"}},
-        {"flux.yaml": flux("k", targetNamespace="b")},
-        {".sourceignore": "a.yaml"},
     ],
 )
 def test_each_input_of_a_kustomization_counts(change: dict[str, Any]) -> None:
     def result() -> list[object]:
-        return [getattr(document, "value", "error") for file, document in load().inputs if file != "flux.yaml"]
+        return [getattr(document, "value", "error") for _, document in load().inputs]
 
-    write(KUSTOMIZATION | {"flux.yaml": flux("k")})
+    write(KUSTOMIZATION)
     before = result()
     write(change)
     assert result() != before
@@ -130,7 +125,7 @@ def test_each_input_of_a_kustomization_counts(change: dict[str, Any]) -> None:
 @needs_helm
 @needs_kustomize
 def test_nothing_is_rendered_again_in_a_second_run_or_another_revision(runs: list[str]) -> None:
-    write(KUSTOMIZATION | chart() | {"owner.yaml": helm_release()})
+    write(KUSTOMIZATION | chart())
     commit()
     first = deployed()
     assert len(runs) == 2

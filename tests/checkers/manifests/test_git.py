@@ -147,7 +147,7 @@ def test_the_reason_of_git_is_shown_without_advice_to_fetch() -> None:
     assert str(raised.value) == f"old does not exist as a path, and git cannot look it up: {reason}"
     result = crdkit("validate", "ok", "--against", "ok")
     assert result.exit_code == 0
-    assert f"The remotes, branches and ignored files of {Path.cwd()} are unknown: {reason}" in result.stderr
+    assert f"The ignored files of {Path.cwd()} are unknown: {reason}" in result.stderr
 
 
 def test_a_branch_that_only_the_remote_has_is_suggested() -> None:

@@ -10,7 +10,6 @@ import pytest
 
 from crdkit.checkers.manifests.git import export
 from crdkit.checkers.manifests.git_repository import GitRepository
-from tests.support.checkers.charts import application
 from tests.support.checkers.repository import commit, config_map, git, needs_links, write
 from tests.support.cli.commands import crdkit
 
@@ -53,7 +52,10 @@ def test_a_committed_bare_repository_is_not_used(
 
 
 def test_a_forged_git_directory_is_not_copied(tmp_path: Path) -> None:
-    write(bare_repository("forged", tmp_path / "ran") | {"a.yaml": application("k"), "k/a.yaml": config_map("a")})
+    write(
+        bare_repository("forged", tmp_path / "ran")
+        | {"kustomization.yaml": {"resources": ["a.yaml"]}, "a.yaml": config_map("a")}
+    )
     commit()
     entries = output_of("ls-tree", "old").replace("\tforged", "\t.git")
     tree = output_of("mktree", text=f"{entries}\n")

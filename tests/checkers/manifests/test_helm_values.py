@@ -5,8 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta import paths
-from crdkit.checkers.manifests import helm_values
-from crdkit.checkers.manifests.renderers.helm.releases import parse_values
+from crdkit.checkers.manifests import documents, helm_values
 
 VALUES = b"""\
 timeout: 70000
@@ -39,14 +38,5 @@ name: a
     ],
 )
 def test_the_line_of_the_cause(field: str, value: object, line: int | None) -> None:
-    values = [*parse_values(VALUES, "defaults.yaml", 1), *parse_values(VALUES, "a.yaml", 1)]
+    values = list(documents.parsed([*documents.parse(VALUES, "defaults.yaml"), *documents.parse(VALUES, "a.yaml")]))
     assert helm_values.find(values, paths.parse(field), value) == (line and ("a.yaml", line))
-
-
-@pytest.mark.parametrize("value", ["[b]", "[]", "{}", "null"])
-def test_a_path_is_found_in_the_last_file_that_sets_it(value: str) -> None:
-    defaults = parse_values(b"name: a\nhosts: [a]\n", "defaults.yaml", 1)
-    values = [*defaults, *parse_values(f"hosts: {value}\n".encode(), "a.yaml", 1)]
-    assert helm_values.at(values, ["hosts"]) == ("a.yaml", 1)
-    assert helm_values.at(values, ["name"]) == ("defaults.yaml", 1)
-    assert helm_values.at(values, ["port"]) is None

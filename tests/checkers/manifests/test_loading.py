@@ -16,16 +16,6 @@ from tests.support.checkers.repository import commit, config_map, load, names, o
 from tests.support.programs import needs_helm, needs_kustomize
 
 
-def test_a_fallback_build_gives_way_to_the_build_of_an_owner() -> None:
-    spec = {"source": {"path": "app"}, "destination": {"namespace": "web"}}
-    owner = {"apiVersion": "argoproj.io/v1alpha1", "kind": "Application", "metadata": {"name": "a"}, "spec": spec}
-    write({"app/a.yaml": config_map("a"), "other.yaml": config_map("b"), "owner.yaml": owner})
-    manifests = load(follow_releases=True)
-    labels = [(document.file, document.origin.label) for document in documents.objects(manifests.inputs)]
-    assert labels == [("other.yaml", ""), ("owner.yaml", ""), ("app/a.yaml", "Application a")]
-    assert not manifests.depends_on_version
-
-
 @pytest.mark.slow
 @needs_helm
 @needs_kustomize

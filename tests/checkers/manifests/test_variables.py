@@ -8,14 +8,14 @@ import pytest
 
 from crdkit.checkers.manifests import documents, variables
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.origin import Origin, Substitution
+from crdkit.checkers.manifests.origin import Origin, Tool
 
-VALUES = {"N": "2", "EMPTY": "", "SECRET": variables.UNKNOWN, "TEXT": "a: ["}
+VALUES = {"N": "2", "EMPTY": "", "TEXT": "a: ["}
 
 
-def document(text: str, substitution: Substitution = Substitution.POSSIBLE) -> Document:
+def document(text: str, tool: Tool = Tool.UNKNOWN) -> Document:
     (parsed,) = documents.parsed(documents.parse(text.encode(), "a.yaml"))
-    return replace(parsed, origin=Origin(substitution=substitution))
+    return replace(parsed, origin=Origin(tool=tool))
 
 
 @pytest.mark.parametrize(
@@ -37,7 +37,6 @@ def document(text: str, substitution: Substitution = Substitution.POSSIBLE) -> D
         ("${M:=${O}}", "${O}", "O"),
         ("$${N} $N $$N", "${N} $N $N", ""),
         ("${M}-${N}", "${M}-2", "M"),
-        ("${SECRET:=3}", "${SECRET:=3}", "SECRET"),
         ("${N/2/3}", "${N/2/3}", "N"),
         ("${#N}", "${#N}", "N"),
         ("\n- ${N}:\n    b: ${N}", [{"2": {"b": 2}}], ""),
@@ -49,21 +48,12 @@ def test_substitute(text: str, value: object, unresolved: str) -> None:
     assert (result.value, result.unresolved) == ({"a": value}, frozenset(unresolved.split()))
 
 
-def test_default_does_not_apply_if_any_variable_may_be_set() -> None:
-    result = variables.substitute(document("a: ${N:=1} ${M:=1}"), {variables.OTHERS: variables.UNKNOWN, "N": "2"})
-    assert (result.value, result.unresolved) == ({"a": "2 ${M:=1}"}, {"M"})
-
-
-def test_flux_drops_unnecessary_quotes() -> None:
-    assert variables.substitute(document('a: "${N}"', Substitution.POST_BUILD), VALUES).value == {"a": 2}
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "original",
     [
         document("a: b"),
-        document("a: ${N}", Substitution.NEVER),
+        document("a: ${N}", Tool.CHART),
         document("a: ${N}\nmetadata: {labels: {kustomize.toolkit.fluxcd.io/substitute: disabled}}"),
         document("a: ${N}\nmetadata: {annotations: {kustomize.toolkit.fluxcd.io/substitute: disabled}}"),
     ],

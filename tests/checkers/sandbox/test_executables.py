@@ -12,7 +12,7 @@ import pytest
 
 from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.sandbox import access, executables, variables
-from tests.support.checkers.charts import Repository, chart, helm_release
+from tests.support.checkers.charts import Repository, chart
 from tests.support.checkers.repository import config_map, errors, load, names, needs_links, write
 from tests.support.checkers.sandbox import install, needs_sandbox
 from tests.support.cli.commands import crdkit
@@ -156,8 +156,8 @@ def test_helm_can_be_a_link_to_a_file_of_any_name(each_helm: Path, tmp_path: Pat
     shutil.copy(each_helm, tmp_path / "v1.2.3")
     (tmp_path / "each-helm/helm").unlink()
     (tmp_path / "each-helm/helm").symlink_to(tmp_path / "v1.2.3")
-    write(chart() | {"a.yaml": helm_release()})
-    assert names(follow_releases=True) == ["web", "web"]
+    write(chart())
+    assert names(is_validation=True) == ["release-name"]
     (tmp_path / "v1.2.3").unlink()
 
 
@@ -262,7 +262,7 @@ class TestWithoutKernel:
 
     @pytest.mark.parametrize("arguments", [["validate", "."], ["validate", ".", "-o", "json"], ["lint", "."]])
     def test_the_summary_says_so(self, arguments: list[str]) -> None:
-        write(chart() | {"a.yaml": helm_release()})
+        write(chart())
         for _ in ("rendered", "cached"):
             assert crdkit(*arguments).stderr.endswith(NOTICE)
 
@@ -272,7 +272,7 @@ class TestWithoutKernel:
 
     def test_a_denial_is_not_attributed_to_the_sandbox(self) -> None:
         write(chart(template='{{ fail "a: permission denied" }}') | {"c/ci/a-values.yaml": "a: b"})
-        assert "--sandbox" not in errors(load(follow_releases=True))["c/Chart.yaml"]
+        assert "--sandbox" not in errors(load(is_validation=True))["c/Chart.yaml"]
 
     def test_a_required_sandbox_fails(self) -> None:
         write(chart())

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ipaddress
 import json
-import re
 import ssl
 import subprocess
 import sys
@@ -16,10 +15,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from crdkit.checkers.manifests.renderers.helm import downloads
 from tests.support.certificates import name
-from tests.support.checkers.charts import Repository, chart, flux_source, helm_release, serving
-from tests.support.checkers.repository import names, needs_links, outcome, stream, write
+from tests.support.checkers.charts import Repository, chart, serving
+from tests.support.checkers.repository import names, needs_links, outcome, write
 from tests.support.cli.commands import crdkit
 
 pytestmark = [pytest.mark.slow, needs_links, pytest.mark.usefixtures("each_helm", "home")]
@@ -162,20 +160,3 @@ def test_a_registry_on_loopback_can_have_tls(tmp_path: Path, monkeypatch: pytest
         if sys.platform == "linux":  # Elsewhere, Go asks the system.
             monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "tls.pem"))
             assert names(allow_remote=True) == ["release-name"]
-
-
-@pytest.mark.parametrize("store", ["HELM_REGISTRY_CONFIG", "DOCKER_CONFIG"])
-def test_an_insecure_registry_gets_no_login(
-    repository: Repository, store: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    repository.authorization = HEADER
-    write({"../config.json": {"auths": {repository.address: {"auth": HEADER.removeprefix("Basic ")}}}})
-    monkeypatch.setenv(store, str(tmp_path if store == "DOCKER_CONFIG" else tmp_path / "config.json"))
-    source = flux_source("HelmRepository", f"oci://{repository.address}/charts", type="oci", insecure=True)
-    write({"a.yaml": stream(helm_release("c", "HelmRepository", "1.0.0"), source)})
-    assert outcome(allow_remote=True) == ""
-    repository.logins.clear()
-    repository.requests.clear()
-    monkeypatch.setattr(downloads, "_LOOPBACK", re.compile("another host"))
-    assert outcome(allow_remote=True).startswith("download failed")
-    assert (bool(repository.requests), repository.logins) == (True, set())

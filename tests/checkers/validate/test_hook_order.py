@@ -9,7 +9,7 @@ import pytest
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.validate import pipeline
 from crdkit.checkers.validate.settings import Settings
-from tests.support.checkers.charts import application, flux_source, helm_release
+from tests.support.checkers.charts import application
 from tests.support.checkers.hooks import (
     ACCOUNT,
     CART,
@@ -21,7 +21,6 @@ from tests.support.checkers.hooks import (
     NAMESPACE,
     WORKING,
     Manifest,
-    annotated,
     chart,
     hook,
     job,
@@ -31,8 +30,6 @@ from tests.support.checkers.repository import commit, obj, stream, write
 from tests.support.programs import needs_helm
 
 pytestmark = [pytest.mark.slow, needs_helm]
-ARGO_HOOK = "argocd.argoproj.io/hook"
-SOURCE = flux_source("GitRepository", "https://example.com/team/shop.git")
 
 
 def findings(*against: str, **reading: Any) -> list[str]:
@@ -108,33 +105,6 @@ def test_an_upgrade_has_the_objects_of_the_old_release(old: list[Manifest], even
     commit()
     write(chart("c", CONFIG_MAP, ACCOUNT, hook(JOB, event)))
     assert severities("old") == expected
-
-
-@pytest.mark.parametrize("operation", ["install", "upgrade"])
-@pytest.mark.parametrize(("is_disabled", "expected"), [(False, ["error"]), (True, [])])
-def test_flux_runs_hooks_unless_they_are_disabled(operation: str, is_disabled: bool, expected: list[str]) -> None:
-    release = helm_release(**{operation: {"disableHooks": is_disabled}})
-    write(chart("c", CONFIG_MAP) | {"a.yaml": stream(SOURCE, release)})
-    commit()
-    write(chart("c", CONFIG_MAP, ACCOUNT, hook(JOB, f"pre-{operation}")))
-    assert (severities("old") if operation == "upgrade" else severities()) == expected
-
-
-@pytest.mark.parametrize(
-    ("manifests", "expected"),
-    [
-        ([ACCOUNT, hook(JOB, "pre-upgrade")], ["error"]),
-        ([ACCOUNT, annotated(JOB, {ARGO_HOOK: "PreSync"})], ["error"]),
-        ([ACCOUNT, annotated(hook(JOB), {ARGO_HOOK: "Sync"})], []),
-        ([ACCOUNT, annotated(hook(JOB), {ARGO_HOOK: "Skip"})], []),
-        ([hook(ACCOUNT, weight=1), annotated(hook(JOB), {"argocd.argoproj.io/sync-wave": "2"})], []),
-        (FAILING["higher weight"], ["error"]),
-        *((FAILING[case], []) for case in ("later name", "deleted", "namespace", "CRD")),
-    ],
-)
-def test_argo_cd_has_its_own_order(manifests: list[Manifest], expected: list[str]) -> None:
-    write(chart("c", *manifests) | {"a.yaml": application()})
-    assert severities() == expected
 
 
 def test_a_chart_that_argo_cd_may_deploy_gets_a_warning() -> None:

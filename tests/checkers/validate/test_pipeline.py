@@ -250,25 +250,11 @@ def test_a_template_that_a_kustomization_leaves_off_fails_on_request() -> None:
 
 @needs_helm
 @needs_kustomize
-def test_an_example_in_a_chart_that_argo_cd_deploys_through_kustomize_is_checked() -> None:
-    spec = {"project": "default", "destination": {"name": "a"}, "source": {"repoURL": "https://a/b", "path": "k"}}
+def test_an_example_in_a_chart_that_kustomize_renders_is_checked() -> None:
     write(chart("k/charts/c", a=template("a")) | {"k/charts/c/examples/a.yaml": PLANTED})
     write({"k/kustomization.yaml": {"helmCharts": [{"name": "c", "releaseName": "a"}]}})
-    write({"app.yaml": obj("Application", "a", "argoproj.io/v1alpha1", spec=spec)})
     findings = validate().findings
     assert ("k/charts/c/examples/a.yaml", "spec.replicas") in [(finding.file, finding.field) for finding in findings]
-
-
-@needs_helm
-def test_a_test_hook_that_argo_cd_leaves_out_needs_a_value_file() -> None:
-    hook = template("a") + "  annotations: {helm.sh/hook: test}\n"
-    write(chart("c", a=template("b")) | {"c/templates/tests/a.yaml": hook})
-    assert unchecked_files() == []
-    spec = {"project": "default", "destination": {"name": "a"}, "source": {"repoURL": "https://a/b", "path": "c"}}
-    write({"app.yaml": obj("Application", "a", "argoproj.io/v1alpha1", spec=spec)})
-    assert str(validate().files["c/templates/tests/a.yaml"]).startswith("the chart needs values")
-    write({"c/ci/default-values.yaml": {}})
-    assert validate().files["c/templates/tests/a.yaml"] is None
 
 
 @needs_helm

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.checkers.manifests import variables
-from crdkit.checkers.manifests.origin import Substitution
+from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
@@ -224,22 +224,17 @@ def test_object_with_a_guess_affects_others() -> None:
 
 
 @pytest.mark.parametrize(
-    ("value", "substitution", "outcome"),
+    ("value", "tool", "outcome"),
     [
-        (config_map("a", a=X), "POSSIBLE", (0, "", "")),
-        (config_map("A", a=X), "POSSIBLE", (1, "variable without a value: data.a", "")),
-        (config_map("A", a="${X:=a}"), "POSSIBLE", (1, "", "")),
-        (config_map("${X:=a}"), "POSSIBLE", (0, "variable without a value: its default is assumed", "")),
-        (config_map("${X:=A}"), "POSSIBLE", (1, "variable without a value: its default is assumed", "")),
-        (
-            config_map("${X:=a}"),
-            "POST_BUILD",
-            (0, "", "needs variable substitution, but its Flux Kustomization has no postBuild"),
-        ),
-        (config_map(X), "NEVER", (1, "", "")),
+        (config_map("a", a=X), Tool.UNKNOWN, (0, "", "")),
+        (config_map("A", a=X), Tool.UNKNOWN, (1, "variable without a value: data.a", "")),
+        (config_map("A", a="${X:=a}"), Tool.UNKNOWN, (1, "", "")),
+        (config_map("${X:=a}"), Tool.UNKNOWN, (0, "variable without a value: its default is assumed", "")),
+        (config_map("${X:=A}"), Tool.UNKNOWN, (1, "variable without a value: its default is assumed", "")),
+        (config_map(X), Tool.CHART, (1, "", "")),
         (
             config_map("${Y}-${X}"),
-            "POSSIBLE",
+            Tool.UNKNOWN,
             (
                 0,
                 "variable without a value: metadata.name",
@@ -248,13 +243,13 @@ def test_object_with_a_guess_affects_others() -> None:
         ),
         (
             config_map("a", a=CIPHERTEXT) | {"sops": SOPS},
-            "NEVER",
+            Tool.CHART,
             (0, "known only in the cluster: encrypted with SOPS: data.a", ""),
         ),
     ],
 )
-def test_outcome(value: dict[str, Any], substitution: str, outcome: tuple[int, str, str]) -> None:
-    report = check(value, substitution=Substitution[substitution])
+def test_outcome(value: dict[str, Any], tool: Tool, outcome: tuple[int, str, str]) -> None:
+    report = check(value, tool=tool)
     warnings = "".join(it.message for it in report.findings if it.severity == "warning")
     assert (len(errors(report)), "".join(str(causes[0]) for causes in report.partial.values()), warnings) == outcome
 

@@ -337,8 +337,6 @@ def test_client_side_apply_accepts_generate_name_beside_a_name() -> None:
     [
         ("<", {}, ["warning"]),
         ("<", {"tool": Tool.CHART}, []),
-        ("<", {"tool": Tool.ARGO_CD}, ["error"]),
-        ("<", {"tool": Tool.ARGO_CD, "sync_options": ("ServerSideApply=true",)}, []),
         ("aaaa", {}, []),
     ],
 )

@@ -10,10 +10,21 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
+from tests.support.checkers.charts import application, chart, helm_release
 from tests.support.checkers.crontabs import crontab, make_crd
-from tests.support.checkers.repository import HOST_POD, commit, deployment, flux, namespace, obj, project, write
+from tests.support.checkers.repository import (
+    HOST_POD,
+    config_map,
+    deployment,
+    flux,
+    namespace,
+    obj,
+    project,
+    stream,
+    write,
+)
 from tests.support.cli.commands import crdkit, validate
-from tests.support.programs import needs_kustomize
+from tests.support.programs import needs_helm, needs_kustomize
 
 pytestmark = pytest.mark.slow
 
@@ -150,73 +161,57 @@ def test_shell_variable_is_left_alone() -> None:
     assert (validate("a.yaml")["findings"], validate("a.yaml")["unchecked"]) == ([], [])
 
 
-def test_flux_kustomization_supplies_variables_to_its_directory() -> None:
-    write({"apps/a/a.yaml": block("${N}"), "apps/b/b.yaml": block('"${N}"')})
-    write({"flux/a.yaml": flux("apps/a", postBuild={"substitute": {"N": "-1"}})})
-    write({"flux/b.yaml": flux("apps/b", postBuild={"substituteFrom": [{"kind": "ConfigMap", "name": "settings"}]})})
-    write({"flux/settings.yaml": obj("ConfigMap", "settings", data={"N": "2"})})
-    report = validate(".")
-    assert (report["errors"], set(report["reasons"])) == (["apps/a/a.yaml"], {"flux/a.yaml", "flux/b.yaml"})
+@pytest.mark.parametrize("command", [["validate", "."], ["lint", "."], ["diff", "crd.yaml", "."]])
+def test_a_run_over_files_says_once_that_more_is_deployed(command: list[str]) -> None:
+    write({"crd.yaml": make_crd(), "a.yaml": stream(flux("missing"), helm_release(), application())})
+    result = crdkit(*command)
+    assert (result.exit_code, result.output.count("docs/guides/gitops.md")) == (0, 1)
+    assert "--allow-remote" not in result.output
+    assert crdkit(*command, "--fail-on=unchecked").exit_code == 1
 
 
 @pytest.mark.parametrize(
-    ("namespace_", "value", "references", "outcome"),
+    ("patch", "kind", "errors"),
     [
-        ("flux", "-1", [{"name": "settings"}], "invalid"),
-        ("", "-1", [{"name": "settings"}], "invalid"),
-        ("other", "-1", [{"name": "settings"}], "partial"),
-        ("other", "-1", [{"name": "settings", "optional": True}], "valid"),
-        ("flux", "-1", [{"name": "absent"}], "partial"),
-        ("flux", "-1", [{"name": "absent"}, {"name": "settings"}], "invalid"),
-        ("flux", "1", [{"name": "settings"}, {"name": "absent"}], "partial"),
-        ("flux", CIPHERTEXT, [{"name": "settings"}], "partial"),
+        ("[{op: replace, path: /spec/replicas, value: 1}]", "Deployment", []),
+        ("{kind: Deployment, metadata: {name: a}, spec: {replicas: 1}}", None, []),
+        ("spec: {patches: [{target: {kind: Deployment}, patch: 'spec: {replicas: 1}'}]}", "Kustomization", []),
+        ("spec: {paused: true}", "Deployment", ["spec.replicas"]),
+        ("spec: {replicas: 1}", "StatefulSet", ["spec.replicas"]),
     ],
 )
-def test_default_applies_only_if_no_source_can_set_the_variable(
-    namespace_: str, value: str, references: list[dict[str, Any]], outcome: str
-) -> None:
-    kustomization = flux(
-        "apps", targetNamespace="a", postBuild={"substituteFrom": [{"kind": "ConfigMap"} | it for it in references]}
-    )
-    settings = obj("ConfigMap", "settings", data={"N": value})
-    kustomization["metadata"]["namespace"], settings["metadata"]["namespace"] = "flux", namespace_
-    write({"apps/a.yaml": block("${N:=2}"), "flux.yaml": kustomization, "settings.yaml": settings})
-    report = validate(".")
-    assert report["errors"] == (["apps/a.yaml"] if outcome == "invalid" else [])
-    assert ("without a value" in report["reasons"].get("apps/a.yaml", "")) == (outcome == "partial")
-    assert "apps/a.yaml" not in validate(".", "--substitute", "N=3")["reasons"]
+def test_an_error_that_a_patch_may_correct_is_a_warning(patch: str, kind: str | None, errors: list[str]) -> None:
+    kustomization = flux("apps", patches=[{"patch": patch, "target": {"kind": kind}}])
+    write({"apps/a.yaml": deployment(-1), "flux.yaml": kustomization})
+    assert fields(".") == errors
+    assert [*errors, *fields(".", severity="warning")] == ["spec.replicas"]
+    assert crdkit("validate", "-", stdin=stream(kustomization, deployment(-1))).exit_code == 1
 
 
-def test_flux_kustomization_that_does_not_substitute_fails_unless_it_may_be_patched() -> None:
-    write({"apps/a.yaml": block("${N:=2}"), "flux.yaml": flux("apps")})
-    assert "replicas" in fields(".")[0]
-    commit()
-    (warning,) = fields("apps", "flux.yaml", severity="warning")
-    assert "has no postBuild" in warning
-
-
-def test_misspelled_flux_path_is_an_error() -> None:
-    write({"apps/a.yaml": deployment(), "flux.yaml": flux("aps")})
-    assert fields(".") == ["Kustomization aps: the path aps does not exist; did you mean apps?"]
+@needs_helm
+@pytest.mark.parametrize("deployer", [helm_release(values={"port": 80}), application()])
+def test_a_chart_may_get_its_values_from_flux_or_argo_cd(deployer: object) -> None:
+    write(chart() | {"c/values.yaml": "protocol: TCP"})
+    assert "spec.ports[0].port" in fields(".")
+    write({"a.yaml": deployer})
+    assert (fields("."), "spec.ports[0].port" in fields(".", severity="warning")) == ([], True)
+    write({"c/ci/a-values.yaml": "port: 0"})
+    assert "spec.ports[0].port" in fields(".")
 
 
 @needs_kustomize
-def test_flux_kustomization_adds_common_metadata() -> None:
-    write({"apps/a.yaml": block("1"), "flux.yaml": flux("apps", commonMetadata={"labels": {"team": "a b"}})})
-    assert fields(".") == ["metadata.labels"]
-
-
-@needs_kustomize
-def test_flux_directory_without_a_kustomization_is_read_by_kustomize() -> None:
-    write(
-        {
-            "apps/a.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: a}\ndata: {a: yes}",
-            "f.yaml": flux("apps"),
-        }
-    )
-    assert fields(".") == []
-    write({"apps/b.yaml": obj("ConfigMap", "a", metadata={"namespace": "a"})})
-    assert "already registered" in fields(".")[0]
+@pytest.mark.parametrize(
+    ("other", "status"),
+    [
+        (application(), 1),
+        (flux("k"), 0),
+        (config_map("argocd-cm", **{"kustomize.buildOptions": "--load-restrictor LoadRestrictionsNone"}), 0),
+    ],
+)
+def test_a_kustomization_may_read_outside_its_directory_if_its_tool_allows_that(other: object, status: int) -> None:
+    write({"k/kustomization.yaml": {"resources": ["../a.yaml"], "namespace": "a"}, "a.yaml": deployment()})
+    write({"other.yaml": other})
+    assert crdkit("validate", ".").exit_code == status
 
 
 @needs_kustomize
@@ -251,27 +246,6 @@ def test_object_with_an_accepted_error_is_checked_in_part() -> None:
         [],
         {"a.yaml": "hidden by another finding: an error in the baseline"},
     )
-
-
-@needs_kustomize
-def test_flux_kustomizations_are_built_as_one_cluster() -> None:
-    set_namespace = [{"op": "add", "path": "/spec/targetNamespace", "value": "shop"}]
-    patch = {"patch": json.dumps(set_namespace), "target": {"name": "apps-web"}}
-    write(
-        {
-            "cluster/root.yaml": flux("tenants", patches=[patch]),
-            "tenants/shop.yaml": namespace("baseline"),
-            "tenants/web.yaml": flux("apps/web", components=["../extra"]),
-            "apps/web/kustomization.yaml": {"resources": ["../pod.yaml"]},
-            "apps/pod.yaml": HOST_POD | {"metadata": {"name": "a"}},
-            "apps/extra/kustomization.yaml": {"kind": "Component", "resources": ["map.yaml"]},
-            "apps/extra/map.yaml": obj("ConfigMap", "A"),
-        }
-    )
-    assert sorted(finding["object"] for finding in validate(".")["findings"]) == [
-        "ConfigMap shop/A (rendered from apps/web)",
-        "Pod shop/a (rendered from apps/web)",
-    ]
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""The validate command on releases, and on changes to a repository."""
+"""The validate command on charts, and on changes to a repository."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.support.checkers.charts import SERVICE, application, block, chart, flux_source, helm_release
+from tests.support.checkers.charts import SERVICE, chart
 from tests.support.checkers.crontabs import crontab, make_crd, version
-from tests.support.checkers.repository import commit, config_map, deployment, flux, git, obj, project, stream, write
+from tests.support.checkers.repository import commit, config_map, deployment, git, obj, project, stream, write
 from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
@@ -30,46 +30,21 @@ def job(image: str, **annotations: str) -> dict[str, Any]:
     return obj("Job", "a", "batch/v1", metadata={"annotations": annotations}, spec={"template": {"spec": pod}})
 
 
-def line_of(file: str, text: str) -> int:
-    return next(number for number, line in enumerate(Path(file).read_text().splitlines(), 1) if text in line)
-
-
-@pytest.mark.parametrize(
-    ("files", "file", "name"),
-    [
-        ({"a.yaml": block(helm_release(values={"port": 70000}))}, "a.yaml", "HelmRelease shop/web"),
-        (
-            {"a.yaml": application(helm={"valueFiles": ["b.yaml"]}), "c/b.yaml": "a: b\nport: 70000"},
-            "c/b.yaml",
-            "Application web",
-        ),
-        (
-            {"a.yaml": block(application(helm={"parameters": [{"value": "70000", "name": "port"}]}))},
-            "a.yaml",
-            "Application web",
-        ),
-    ],
-)
-@pytest.mark.parametrize("schema", [{}, {"properties": {"port": {"maximum": 65535}}}])
-def test_an_error_names_the_release_and_the_value(
-    files: dict[str, object], file: str, name: str, schema: object
-) -> None:
-    write(chart() | files | {"c/values.schema.json": schema})
-    status, output = run(".")
-    assert (status, name in output.splitlines()[0]) == (1, True)
-    assert output.startswith(f"{file}:{line_of(file, '70000')}: error: ")
+def test_an_error_is_located_at_the_value_that_causes_it() -> None:
+    write(chart() | {"c/ci/a-values.yaml": "a: b\nport: 70000"})
+    assert run(".")[1].startswith("c/ci/a-values.yaml:2: error: ")
 
 
 def test_a_malformed_quantity_is_located() -> None:
     template = json.dumps(deployment(resources={"limits": {"cpu": "1", "memory": "{{ .Values.size }}"}}))
-    write(chart(template=template) | {"a.yaml": helm_release(values={"size": "1GB"})})
-    assert run(".")[1].startswith(f"a.yaml:{line_of('a.yaml', '1GB')}: error: ")
+    write(chart(template=template) | {"a.yaml": "a: b\nsize: 1GB"})
+    assert run("c", "--helm-values=a.yaml")[1].startswith("a.yaml:2: error: ")
 
 
-def test_a_key_that_the_schema_rejects_is_located() -> None:
-    write(chart() | {"a.yaml": helm_release(values={"prot": 1})})
-    write({"c/values.schema.json": {"properties": {"port": {}, "protocol": {}}, "additionalProperties": False}})
-    assert run(".")[1].startswith(f"a.yaml:{line_of('a.yaml', 'prot')}: error: ")
+def test_an_encrypted_value_is_unknown() -> None:
+    write(chart() | {"a.yaml": {"protocol": "ENC[AES256_GCM,data:YQ==,type:str]", "sops": {}}})
+    status, output = run("c", "--helm-values=a.yaml")
+    assert (status, "0 warnings" in output, "1 object checked only in part" in output) == (0, True, True)
 
 
 def test_the_charts_of_a_kustomization_need_no_option() -> None:
@@ -79,20 +54,12 @@ def test_the_charts_of_a_kustomization_need_no_option() -> None:
     assert (status, "Service default/web (rendered from k)" in output) == (1, True)
 
 
-def test_missing_values_leave_only_the_errors_that_known_values_cause() -> None:
-    references = [{"kind": "Secret", "name": "elsewhere"}]
-    write(chart() | {"c/values.yaml": "", "a.yaml": helm_release(valuesFrom=references)})
-    assert run(".")[0] == 0
-    write({"a.yaml": helm_release(valuesFrom=references, values={"protocol": "HTTP"})})
-    assert run(".")[0] == 1
-
-
 def test_one_option_fails_what_is_unchecked() -> None:
-    write({"a.yaml": stream(SETTINGS, application("", chart="c", repoURL="https://example.com"))})
+    write({"k/a.yaml": SETTINGS, "k/kustomization.yaml": {"resources": ["a.yaml", "https://example.com/a"]}})
     status, output = run(".")
     assert (status, "1 object checked only in part" in output, "add: --allow-remote" in output) == (0, True, True)
-    assert run(".", "--fail-on=unchecked", "--ignore-kind", "Application")[0] == 1
-    write({"a.yaml": stream(SETTINGS, crontab())})
+    assert run(".", "--fail-on=unchecked")[0] == 1
+    write({"k/a.yaml": stream(SETTINGS, crontab()), "k/kustomization.yaml": {"resources": ["a.yaml"]}})
     assert [run(".", "--fail-on=unchecked", "--ignore-kind", kind)[0] for kind in ("Job", "CronTab")] == [1, 0]
 
 
@@ -116,17 +83,9 @@ def test_what_a_tool_recreates_is_not_an_update(annotation: str, status: int) ->
     assert run("new.yaml", "--against", "old.yaml")[0] == status
 
 
-@pytest.mark.parametrize("force", [False, True])
-def test_a_flux_kustomization_can_force_updates(*, force: bool) -> None:
-    write({"flux.yaml": flux("apps", force=force, targetNamespace="a"), "apps/a.yaml": job("a")})
-    commit()
-    write({"apps/a.yaml": job("b")})
-    assert run(".", "--against", "HEAD")[0] == (not force)
-
-
 @pytest.mark.parametrize(("name", "status"), [("helm.sh/hook", 0), ("argocd.argoproj.io/hook", 1)])
-def test_a_tool_acts_only_on_its_own_annotations(name: str, status: int) -> None:
-    write(chart(template=json.dumps(job("a", **{name: "pre-upgrade"}))) | {"a.yaml": helm_release()})
+def test_helm_acts_only_on_its_own_annotations(name: str, status: int) -> None:
+    write(chart(template=json.dumps(job("a", **{name: "pre-upgrade"}))))
     commit()
     write({"c/templates/a.yaml": job("b", **{name: "pre-upgrade"})})
     assert run(".", "--against", "HEAD")[0] == status
@@ -143,19 +102,11 @@ def test_a_claim_can_grow(size: str, status: int, *, can_expand: bool | None) ->
     assert run("new.yaml", "--against", "old.yaml")[0] == status
 
 
-@pytest.mark.parametrize("change", ["destination", "values", "nothing"])
-def test_a_release_is_not_compared_with_what_is_not_its_earlier_self(change: str) -> None:
-    secret = obj(
-        "Secret", "a", immutable=True, stringData={"a": "{{ randAlpha 9 }}{{ lookup (`v1`) `Secret` `a` `a` }}"}
-    )
-    template = stream(deployment(app="{{ .Values.protocol }}"), secret)
-    release = helm_release(valuesFrom=[{"kind": "ConfigMap", "name": "v", "valuesKey": "a"}] * (change == "values"))
-    write(chart(template=template) | {"a.yaml": application() if change == "destination" else release})
+def test_an_immutable_secret_that_a_chart_looks_up_is_not_updated() -> None:
+    data = {"a": "{{ randAlpha 9 }}{{ lookup (`v1`) `Secret` `a` `a` }}"}
+    write(chart(template=json.dumps(obj("Secret", "a", immutable=True, stringData=data))))
     commit()
-    if change == "destination":
-        (moved := application(helm={"values": "protocol: a"}))["spec"]["destination"]["name"] = "other"
-        write({"a.yaml": moved})
-    write({"b.yaml": config_map("v", a="protocol: a")})
+    write({"c/values.yaml": "a: b"})
     status, output = run(".", "--against", "HEAD", "--fail-on", "warning")
     assert status == 0, output
 
@@ -165,17 +116,6 @@ def test_an_error_that_only_an_install_has_is_found_in_an_update() -> None:
     commit()
     write(chart(template=SERVICE.replace(".Values.port", "ternary 70000 80 .Release.IsInstall")))
     assert run(".", "--against", "HEAD")[0] == 1
-
-
-def test_an_error_in_a_patched_release_names_the_overlay() -> None:
-    write(
-        chart()
-        | {"base/a.yaml": helm_release(values={"port": 80}), "base/kustomization.yaml": {"resources": ["a.yaml"]}}
-    )
-    write({"prod/kustomization.yaml": {"resources": ["../base"], "patches": [{"path": "b.yaml"}]}})
-    write({"prod/b.yaml": helm_release(values={"port": 70000})})
-    place = f"base/a.yaml:{line_of('base/a.yaml', '80')}"
-    assert run(".")[1].startswith(f"{place}: error: Service shop/web (rendered from HelmRelease shop/web in prod)")
 
 
 def test_a_message_about_an_immutable_field_is_short_and_can_be_accepted() -> None:
@@ -196,26 +136,13 @@ def test_a_crd_keeps_its_stored_versions(monkeypatch: pytest.MonkeyPatch) -> Non
     assert (status, 'status.storedVersions[0]: Invalid value: "v1"' in output) == (1, True)
 
 
-@pytest.mark.parametrize(
-    ("policy", "has_crontab", "status"), [("Skip", False, 0), ("Skip", True, 1), ("CreateReplace", False, 1)]
-)
-def test_helm_leaves_the_crds_of_a_chart_alone(policy: str, status: int, *, has_crontab: bool) -> None:
-    write(chart() | {"c/crds/a.yaml": make_crd(), "a.yaml": helm_release(upgrade={"crds": policy})})
+@pytest.mark.parametrize(("has_crontab", "status"), [(False, 0), (True, 1)])
+def test_helm_leaves_the_crds_of_a_chart_alone(status: int, *, has_crontab: bool) -> None:
+    write(chart() | {"c/crds/a.yaml": make_crd()})
     commit()
     write({"c/crds/a.yaml": make_crd(version("v2"))})
     write({"c/templates/b.yaml": crontab() | {"apiVersion": "example.com/v2"}} if has_crontab else {})
     assert run(".", "--against", "HEAD")[0] == status
-
-
-def test_a_release_is_compared_with_its_earlier_values_even_if_it_moves() -> None:
-    template = json.dumps(deployment(app="{{ .Values.app }}"))
-    write(chart(template=template) | {"x/a.yaml": helm_release(values={"app": "a"}), "b.yaml": SETTINGS})
-    commit()
-    assert run(".", "--against", "HEAD")[0] == 0
-    write({"x/a.yaml": helm_release(values={"app": "b"})})
-    assert run("x", "--against", "HEAD")[0] == 1
-    Path("x").rename("y")
-    assert run(".", "--against", "HEAD")[0] == 1
 
 
 @pytest.mark.parametrize(
@@ -303,46 +230,6 @@ def test_diff_takes_what_the_base_lacks_as_new(old: object) -> None:
     assert (result.exit_code, "CRD added" in result.stdout, ": warning: " in result.stderr) == (0, True, True)
 
 
-@pytest.mark.parametrize(
-    ("post_build", "text", "status"),
-    [
-        ({"substitute": {"A": "a"}}, "echo ${HOME}", 1),
-        ({"substituteStrategy": "Always"}, "echo ${HOME}", 1),
-        ({"substitute": {"A": "a"}}, "echo $${HOME} $HOME ${B:=b} ${A}", 0),
-        ({}, "echo ${HOME}", 0),
-        ({"substitute": {"A": "a"}, "substituteFrom": [{"kind": "Secret", "name": "a"}]}, "${HOME}", 0),
-        ({"substitute": {"A": "a"}, "substituteFrom": [{"kind": "Secret", "name": "a", "optional": True}]}, "${B}", 0),
-    ],
-)
-def test_a_variable_that_flux_lacks_is_an_error(post_build: object, text: str, status: int) -> None:
-    write(
-        {"flux.yaml": flux("apps", postBuild=post_build, targetNamespace="a"), "apps/a.yaml": config_map("a", k=text)}
-    )
-    assert run(".")[0] == status
-
-
-def test_a_variable_that_a_patch_may_give_is_only_a_warning() -> None:
-    write(
-        {
-            "x/flux.yaml": flux("x/apps", targetNamespace="a", postBuild={"substitute": {"A": "a"}}),
-            "x/apps/a.yaml": config_map("a", k="${B}"),
-        }
-    )
-    commit()
-    assert (run(".")[0], run("x")[0], run("x", "--fail-on", "warning")[0]) == (1, 0, 1)
-
-
-def test_the_path_of_another_repository_is_not_built() -> None:
-    kustomization = flux("apps", sourceRef={"kind": "GitRepository", "name": "source"}, targetNamespace="Wrong")
-    write(
-        {"flux.yaml": stream(kustomization, flux_source("GitRepository", "https://a.com/b/c")), "apps/a.yaml": SETTINGS}
-    )
-    commit()
-    git("remote add origin https://a.com/b/shop")
-    status, output = run(".")
-    assert (status, "in another repository" in output) == (0, True)
-
-
 def test_a_shallow_clone_gets_a_warning() -> None:
     write({"a.yaml": SETTINGS})
     commit()
@@ -350,12 +237,6 @@ def test_a_shallow_clone_gets_a_warning() -> None:
     write({"b.yaml": config_map("b")})
     commit()
     assert "no merge base" in run(".", "--against", "trunk")[1]
-
-
-def test_a_misspelled_flux_path_is_an_error() -> None:
-    write({"flux.yaml": flux("./aps"), "apps/a.yaml": SETTINGS})
-    status, output = run(".")
-    assert (status, "did you mean apps?" in output) == (1, True)
 
 
 def test_examples_do_not_conflict_and_repeated_warnings_are_counted() -> None:
@@ -374,7 +255,7 @@ def test_each_failed_value_file_is_named() -> None:
     assert "error: with ci/b.yaml: " in output
 
 
-def test_a_chart_that_nothing_deploys_is_compared_with_its_earlier_self() -> None:
+def test_a_chart_is_compared_with_its_earlier_self() -> None:
     def template(app: str) -> str:
         return json.dumps(deployment(app=app) | {"metadata": {"name": "{{ .Release.Name }}"}})
 
@@ -383,24 +264,6 @@ def test_a_chart_that_nothing_deploys_is_compared_with_its_earlier_self() -> Non
     write(chart(template=template("b")))
     status, output = run(".", "--against", "HEAD")
     assert (status, "field is immutable" in output) == (1, True)
-
-
-def test_projects_apply_although_applications_are_ignored() -> None:
-    write(chart() | {"a.yaml": stream(application(), obj("AppProject", "default", "argoproj.io/v1alpha1", spec={}))})
-    status, output = run(".", "--ignore-kind", "Application")
-    assert (status, "is not permitted in the project default" in output) == (1, True)
-
-
-@pytest.mark.parametrize(
-    ("ref", "is_other"), [({"branch": "main"}, False), ({"branch": "team"}, True), ({"tag": "v1"}, True)]
-)
-def test_a_flux_path_of_another_revision_is_checked_only_in_part(ref: dict[str, str], is_other: bool) -> None:
-    source = flux_source("GitRepository", "https://example.com/team/shop", ref=ref)
-    kustomization = flux("apps", sourceRef={"kind": "GitRepository", "name": "source"}, targetNamespace="shop")
-    write({"flux.yaml": kustomization, "source.yaml": source, "apps/a.yaml": deployment(-1)})
-    status, output = run(".")
-    assert (status, "spec.replicas" in output) == (1, True)
-    assert ("in another repository or revision: 1" in output) == is_other
 
 
 def test_a_remote_base_that_both_revisions_lack_gets_one_warning() -> None:
@@ -424,28 +287,14 @@ def test_only_a_value_file_beside_the_defaults_may_supply_what_they_lack(file: s
     assert run(".")[0] == status
 
 
-@pytest.mark.parametrize(("owner", "status"), [(helm_release(), 1), (application(), 0)])
-def test_a_repeated_key_fails_in_the_post_renderer_of_flux(owner: object, status: int) -> None:
-    write(chart(template=SERVICE + "    protocol: UDP\n") | {"a.yaml": owner})
-    found, output = run(".")
-    assert (found, '"protocol" already set' in output) == (status, True)
-
-
-@pytest.mark.parametrize("is_optional", [False, True])
-def test_an_optional_source_of_values_may_lack_its_key(*, is_optional: bool) -> None:
-    release = helm_release(valuesFrom=[{"kind": "ConfigMap", "name": "v", "optional": is_optional}])
-    write(chart() | {"a.yaml": stream(release, config_map("v", other="a"))})
-    assert run(".")[0] == (not is_optional)
-
-
-@pytest.mark.parametrize("reference", [{}, {"targetPath": "replicas"}])
 @pytest.mark.parametrize(("app", "status"), [("b", 1), ("a", 0)])
-def test_an_absent_secret_does_not_hide_a_change_to_an_immutable_field(reference: Any, app: str, status: int) -> None:
+def test_a_missing_value_does_not_hide_a_change_to_an_immutable_field(app: str, status: int) -> None:
     def template(app: str) -> str:
-        return json.dumps(deployment("N", app=app)).replace('"N"', "{{ .Values.replicas | default 1 }}")
+        return json.dumps(deployment("N", app=app)).replace(
+            '"N"', "{{ required `replicas` .Values.replicas | default 1 }}"
+        )
 
-    release = helm_release(valuesFrom=[{"kind": "Secret", "name": "elsewhere"} | reference])
-    write(chart(template=template("a")) | {"a.yaml": release})
+    write(chart(template=template("a")))
     commit()
     write(chart(template=template(app)) | {"c/README": "changed"})
     assert run(".", "--against", "HEAD")[0] == status
@@ -454,9 +303,9 @@ def test_an_absent_secret_does_not_hide_a_change_to_an_immutable_field(reference
 @pytest.mark.parametrize("is_changed", [False, True])
 def test_random_values_change_only_with_their_release(*, is_changed: bool) -> None:
     template = json.dumps(job("{{ randAlpha 9 }}")) + "\n# {{ .Release.IsUpgrade }}"
-    write(chart(template=template) | {"a.yaml": helm_release()})
+    write(chart(template=template))
     commit()
-    write({"a.yaml": helm_release(values={"port": 81})} if is_changed else {"b.yaml": SETTINGS})
+    write({"c/values.yaml": "port: 81"} if is_changed else {"b.yaml": SETTINGS})
     assert run(".", "--against", "HEAD")[0] == is_changed
 
 
@@ -467,69 +316,6 @@ def test_a_job_with_a_short_time_to_live_is_gone(seconds: int, metadata: dict[st
     old["metadata"] |= metadata
     write({"old.yaml": old, "new.yaml": job("b")})
     assert run("new.yaml", "--against", "old.yaml")[0] == status
-
-
-@pytest.mark.parametrize(
-    ("parent", "child", "status"),
-    [
-        ({"dependsOn": [{"name": "apps"}]}, {}, 1),
-        ({"wait": True}, {"dependsOn": [{"name": "tree"}]}, 1),
-        ({"healthChecks": [{"kind": "Kustomization", "name": "apps"}]}, {"dependsOn": [{"name": "tree"}]}, 1),
-        ({}, {"dependsOn": [{"name": "tree"}]}, 0),
-        ({"wait": True}, {}, 0),
-        ({"dependsOn": [{"name": "apps", "readyExpr": "true"}]}, {}, 0),
-        ({"dependsOn": [{"name": "apps"}], "kubeConfig": {"secretRef": {"name": "other"}}}, {}, 0),
-    ],
-)
-def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, status: int) -> None:
-    root = flux("tree", targetNamespace="a", **parent)
-    root["metadata"]["namespace"] = "a"
-    write({"root.yaml": root, "tree/a.yaml": flux("apps", targetNamespace="a", **child), "apps/a.yaml": SETTINGS})
-    found, output = run(".")
-    assert (found, "neither is ever deployed" in output) == (status, bool(status))
-
-
-@pytest.mark.parametrize(
-    ("generator", "path", "warning"),
-    [
-        ({"clusters": {}}, "apps/{{name}}", ""),
-        ({"clusters": {}}, "aps/{{name}}", "the path aps does not exist; did you mean apps?"),
-        ({"clusters": {"values": {"root": "apps/webb"}}}, "{{values.root}}/{{name}}", "did you mean apps/web?"),
-        ({"clusters": {}}, "apps/{{name}}/overlays", "apps/*/overlays"),
-        ({"clusters": {}}, "clusters/{{metadata.annotations.path}}/apps", ""),
-        ({"clusters": {}}, "clusters/{{ .metadata.labels.region }}/apps", "clusters/*/apps"),
-        ({"clusters": {}}, "apps/{{name}}/overlays/{{values.a}}/b", "apps/*/overlays"),
-        ({"clusters": {}}, "apps/{{values.empty}}/{{values.other}}/web", ""),
-        ({"clusters": {}}, "apps/{{ if .values.a }}web{{ else }}db{{ end }}", ""),
-        ({"clusters": {}}, "aps/{{ if .values.a }}web{{ else }}db{{ end }}", "did you mean apps?"),
-        ({"clusters": {}}, "apps/ {{- .name -}} /", ""),
-        ({"clusters": {}}, "apps/webb-{{values.env}}", "apps/webb-*"),
-        ({"clusters": {}}, "apps/w{{values.rest}}/base", ""),
-        ({"clusters": {}}, "envs/prod-{{values.region}}", ""),
-        ({"clusters": {}}, "apps/web {{- .values.rest }}", ""),
-        (
-            {"matrix": {"generators": [{"clusters": {}}, {"list": {"elements": [{"a": "db"}]}}]}},
-            "apps/{{a}}",
-            "apps/db",
-        ),
-        ({"git": {"directories": [{"path": "apps/*"}, {"path": "tools/*"}]}}, "{{path}}", "tools/*: the git generator"),
-    ],
-)
-def test_a_wrong_path_in_an_application_set(generator: object, path: str, warning: str) -> None:
-    spec = {"generators": [generator], "template": application(path)}
-    write({"set.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec=spec), "apps/web/a.yaml": SETTINGS})
-    write({"clusters/eu/prod/apps/a.yaml": config_map("other"), "envs/prod-eu/main.jsonnet": "{}"})
-    status, output = run(".", "--fail-on=warning")
-    assert (status, warning in output) == (bool(warning), True)
-
-
-@pytest.mark.parametrize("path", ["apps/{{- .name }}/secrets", "apps/{{ if .values.a }}web{{ else }}db{{ end }}"])
-def test_the_plugin_of_an_application_set_hides_no_error_in_another_directory(path: str) -> None:
-    spec = {"generators": [{"clusters": {}}], "template": application(path, plugin={})}
-    write({"set.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec=spec)})
-    write({"apps/other/a.yaml": deployment(-1)})
-    status, output = run(".")
-    assert (status, "spec.replicas" in output) == (1, True)
 
 
 @pytest.mark.parametrize(
@@ -564,55 +350,3 @@ def test_only_the_command_line_names_values_outside_the_checkout(pattern: str, t
     status, output = run(".")
     assert (status, "outside the checkout" in output, "s3cret" in output) == (1, True, False)
     assert "s3cret" in run(".", "--helm-values", pattern)[1]
-
-
-@pytest.mark.parametrize(
-    ("owner", "file"),
-    [
-        (flux("apps", targetNamespace="a"), "apps/.extra/a.yaml"),
-        (flux(".flux/apps", targetNamespace="a") | {"metadata": {"name": "a"}}, ".flux/apps/a.yaml"),
-        (application("apps", directory={"recurse": True}), "apps/.extra/a.yaml"),
-    ],
-)
-def test_hidden_directories_are_read_where_they_are_deployed(owner: object, file: str) -> None:
-    write({"owner.yaml": owner, "apps/b.yaml": SETTINGS, file: deployment(-1)})
-    commit()
-    assert run(".")[1].startswith(f"{file}:")
-    assert run(".", "--exclude", Path(file).parent.name)[0] != 1
-
-
-@pytest.mark.parametrize(("source", "status"), [({"plugin": {"name": "vault"}}, 0), ({}, 1)])
-def test_the_input_of_a_plugin_is_not_taken_for_manifests(source: dict[str, Any], status: int) -> None:
-    write(
-        {"app.yaml": application("apps", **source), "apps/a.yaml": deployment("<replicas>"), "apps/b.yaml": "kind: ["}
-    )
-    found, output = run(".")
-    assert (found, "an Argo CD plugin" in output) == (status, not status)
-    assert run("app.yaml", "apps")[0] == status
-
-
-def test_a_value_that_has_moved_into_an_absent_secret_may_be_unchanged() -> None:
-    references = [{"kind": "Secret", "name": "elsewhere"}]
-    template = json.dumps(deployment(app="{{ .Values.app | default `a` }}"))
-    write(chart(template=template) | {"a.yaml": helm_release(valuesFrom=references, values={"app": "b"})})
-    commit()
-    write({"a.yaml": helm_release(valuesFrom=references)})
-    status, output = run(".", "--against", "HEAD")
-    assert (status, "field is immutable (known only in the cluster" in output) == (0, True)
-
-
-@pytest.mark.parametrize(("key", "status"), [("a", 1), ("{{ .Values.name }}.txt", 0)])
-def test_keys_that_are_made_of_missing_values_are_not_repeated(key: str, status: int) -> None:
-    template = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata:\n  {key}: b\n  {key}: c\n"
-    write(chart(template=template) | {"a.yaml": helm_release(valuesFrom=[{"kind": "Secret", "name": "elsewhere"}])})
-    assert run(".")[0] == status
-
-
-def test_a_cycle_is_found_although_another_cluster_has_the_same_names() -> None:
-    def waiting(name: str, *others: str) -> object:
-        return flux(name, dependsOn=[{"name": other} for other in others], targetNamespace="a")
-
-    write(
-        {"one/a.yaml": stream(waiting("a", "b"), waiting("b", "a")), "two/a.yaml": stream(waiting("a"), waiting("b"))}
-    )
-    assert run(".")[1].count("neither is ever deployed") == 2

@@ -12,9 +12,9 @@ import pytest
 
 from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.report.unchecked import Reason
-from tests.support.checkers.charts import application, chart, flux_source, helm_release
+from tests.support.checkers.charts import chart, helm_release
 from tests.support.checkers.crontabs import crontab, make_crd, version
-from tests.support.checkers.repository import config_map, flux, git, obj, project, stream, write
+from tests.support.checkers.repository import config_map, git, obj, project, stream, write
 from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
@@ -46,19 +46,9 @@ def with_schema(reference: str) -> dict[str, Any]:
     return chart() | {"c/values.schema.json": {"properties": {"port": {"$ref": reference}}, "definitions": {"a": {}}}}
 
 
-def with_origin(files: dict[str, Any]) -> dict[str, Any]:
-    return files | {".git/config": '[remote "origin"]\nurl = https://example.com/team/shop.git\n'}
-
-
-def nested_application(name: str) -> dict[str, Any]:
-    return chart(template=json.dumps(application("c", name))) | {"app.yaml": application()}
-
-
-SITES = {"directories": [{"path": "sites/*"}]}
 CRD = {"crd.yaml": make_crd()}
 CRONTAB = {"a.yaml": crontab()}
 CATALOG = (".", "--crds=../catalog/{kind}.json")
-FROM_REPOSITORY = helm_release("c", "HelmRepository")
 NO_PORT = {"c/values.yaml": "protocol: TCP"}
 EXAMPLES = {
     (Reason.NOT_DEPLOYED, "hidden"): Example(
@@ -83,14 +73,10 @@ EXAMPLES = {
     (Reason.NOT_DEPLOYED, "patch"): Example(
         listing("a.yaml") | {"k/patch.yaml": config_map("b")}, listing("patch.yaml")
     ),
-    (Reason.NOT_DEPLOYED, "Flux source"): Example(
-        {"flux.yaml": flux("k"), "k/a.yaml": config_map("a"), "k/b.yaml": "", ".sourceignore": "/*\n!/k/b.yaml"},
-        {".sourceignore": "/*\n!/k"},
-    ),
     (Reason.NO_OBJECTS, "library"): Example(chart(type="library"), chart()),
     (Reason.NO_OBJECTS, "not known to render"): Example(chart(template="{{/* */}}"), chart()),
     (Reason.NO_OBJECTS, "not a template of its chart"): Example(
-        chart() | {"c/values-a.yaml": "a: b", "r.yaml": helm_release()}, {"r.yaml": None}
+        chart() | {"c/a.yaml": "a: b"}, flags=["--helm-values=a.yaml"]
     ),
     (Reason.NO_OBJECTS, "rendering failed"): Example(chart(template="{{"), chart()),
     (Reason.NO_OBJECTS, "not part of any build"): Example(
@@ -126,43 +112,12 @@ EXAMPLES = {
     (Reason.OTHER_FINDING, "baseline"): Example(
         {"a.yaml": service(0)}, {"a.yaml": service(1)}, arguments=[".", "--write-baseline=../a"]
     ),
-    (Reason.NEEDS_REMOTE, "127.0.0.1"): Example(
-        {"r.yaml": stream(FROM_REPOSITORY, flux_source("HelmRepository", "http://127.0.0.1:1"))},
-        flags=["--allow-remote"],
-    ),
     (Reason.NEEDS_REMOTE, "built without"): Example(listing("a.yaml", "https://example.com/a"), listing("a.yaml")),
-    (Reason.UNSUPPORTED, "s3://"): Example(
-        {"r.yaml": stream(FROM_REPOSITORY, flux_source("HelmRepository", "s3://a"))},
-        {"r.yaml": stream(FROM_REPOSITORY, flux_source("HelmRepository", "https://a"))},
-    ),
     (Reason.NEEDS_REMOTE, "dependency"): Example(depending_on("https://example.com"), chart("c/charts/d", "")),
     (Reason.NEEDS_REMOTE, "schema"): Example(with_schema("https://example.com/a"), with_schema("#/definitions/a")),
     (Reason.UNSUPPORTED, "schema"): Example(with_schema(Path(__file__).as_uri()), with_schema("#/definitions/a")),
-    (Reason.OTHER_REPOSITORY, "example.com"): Example(
-        with_origin(chart()) | {"r.yaml": application(repoURL="https://example.com/a/b")}, {"r.yaml": application()}
-    ),
-    (Reason.OTHER_REPOSITORY, "v1"): Example(
-        chart() | {"r.yaml": application(targetRevision="v1")}, {"r.yaml": application(targetRevision="HEAD")}
-    ),
-    (Reason.OTHER_REPOSITORY, ": c"): Example({"r.yaml": application(targetRevision="v1")}, chart()),
-    (Reason.NOT_IN_INPUT, "no such path"): Example({"r.yaml": application()}, with_origin({})),
-    (Reason.NOT_IN_INPUT, ": k"): Example(listing("a.yaml") | {"r.yaml": flux("k")}, flags=["k"], arguments=["r.yaml"]),
-    (Reason.NOT_IN_INPUT, "HelmRepository"): Example(
-        {"r.yaml": FROM_REPOSITORY}, {"s.yaml": flux_source("HelmRepository", "https://a")}
-    ),
-    (Reason.NEEDS_CLUSTER, "ConfigMap"): Example(
-        chart() | {"r.yaml": helm_release(valuesFrom=[{"kind": "ConfigMap", "name": "v", "valuesKey": "a"}])},
-        {"v.yaml": config_map("v", a="port: 81")},
-    ),
-    (Reason.UNSUPPORTED, "generator"): Example(
-        {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"clusters": {}}]})},
-        {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"list": {}}]})},
-    ),
-    (Reason.NOT_IN_INPUT, "matches nothing"): Example(
-        {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"git": SITES}]})},
-        {"sites/a/README": ""},
-    ),
-    (Reason.UNSUPPORTED, "nested"): Example(nested_application("{{ .Release.Name }}a"), nested_application("a")),
+    (Reason.UNSUPPORTED, "s3://"): Example(depending_on("s3://a"), depending_on("https://a")),
+    (Reason.NEEDS_RENDERER, "what it deploys"): Example({"r.yaml": helm_release()}, {"r.yaml": None}),
     (Reason.NEEDS_CLUSTER, "APIs"): Example(
         chart(template='{{ if not (.Capabilities.APIVersions.Has "example.com/v1") }}{{ fail "a" }}{{ end }}'), CRD
     ),
@@ -177,9 +132,6 @@ EXAMPLES = {
     ),
     (Reason.NOT_DEPLOYED, "lists the file"): Example(
         listing("a.yaml") | {"k/b.yaml": service(0)}, listing("a.yaml", "b.yaml")
-    ),
-    (Reason.NOT_IN_INPUT, "another Kustomization"): Example(
-        listing("a.yaml") | {"flux/r.yaml": flux("k")}, flags=["."], arguments=["flux", "k"]
     ),
     (Reason.UNKNOWN_RELEASE, "1.99, emulated as"): Example(
         {".crdkit.yaml": "kube-version: '1.99'"}, {".crdkit.yaml": "kube-version: '1.34.1'"}
@@ -236,18 +188,18 @@ def test_reason_applies_only_where_it_should(reason: Reason, detail: str) -> Non
 
 @pytest.mark.slow
 @needs_helm
-def test_release_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
-    write(chart() | {"r.yaml": helm_release()})
-    assert not applies(Reason.NEEDS_HELM, "", "r.yaml")
+def test_a_chart_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
+    write(chart())
     monkeypatch.setattr(template, "version_numbers", lambda _: (3, 16))
-    assert applies(Reason.NEEDS_HELM, "", "r.yaml")
+    assert "Helm 3.17 or later is needed" in crdkit("validate", ".").stdout
 
 
 def test_every_reason_has_an_example() -> None:
-    assert set(Reason) == {reason for reason, _ in EXAMPLES} | OF_OTHER_COMMANDS | OF_REVISIONS | {Reason.NEEDS_HELM}
+    others = {Reason.NEEDS_HELM, Reason.NOT_IN_STREAM}
+    assert set(Reason) == {reason for reason, _ in EXAMPLES} | OF_OTHER_COMMANDS | OF_REVISIONS | others
 
 
 def test_every_reason_is_documented() -> None:
-    page = (Path(__file__).parents[3] / "docs/reference/gitops.md").read_text()
+    page = (Path(__file__).parents[3] / "docs/reference/reports.md").read_text()
     headings = [reason.text.format("...") for reason in Reason if reason.text != "{}"]
     assert [heading for heading in headings if f"| `{heading}` |" not in page] == []

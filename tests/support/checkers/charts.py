@@ -49,21 +49,16 @@ def block(*values: object) -> str:
     return yaml.safe_dump_all(values, sort_keys=False)
 
 
-def helm_release(path: str = "./c", source: str = "GitRepository", version: str = "*", **spec: Any) -> dict[str, Any]:
-    template = {"spec": {"chart": path, "version": version, "sourceRef": {"kind": source, "name": "source"}}}
-    spec = spec if "chartRef" in spec else {"chart": template} | spec
+def helm_release(**spec: Any) -> dict[str, Any]:
+    template = {"spec": {"chart": "./c", "sourceRef": {"kind": "GitRepository", "name": "source"}}}
+    spec = {"chart": template} | spec
     return obj("HelmRelease", "web", "helm.toolkit.fluxcd.io/v2", metadata={"namespace": "shop"}, spec=spec)
 
 
-def flux_source(kind: str, url: str, **spec: Any) -> dict[str, Any]:
-    return obj(kind, "source", "source.toolkit.fluxcd.io/v1", metadata={"namespace": "shop"}, spec={"url": url} | spec)
-
-
-def application(path: str = "c", name: str = "web", /, **source: Any) -> dict[str, Any]:
-    source = {"repoURL": "https://example.com/team/shop.git"} | ({"path": path} if path else {}) | source
-    return obj(
-        "Application", name, "argoproj.io/v1alpha1", spec={"destination": {"namespace": "shop"}, "source": source}
-    )
+def application(**source: Any) -> dict[str, Any]:
+    source = {"repoURL": "https://example.com/team/shop.git", "path": "c"} | source
+    spec = {"destination": {"namespace": "shop"}, "source": source}
+    return obj("Application", "web", "argoproj.io/v1alpha1", spec=spec)
 
 
 def _package(version: str, template: str) -> bytes:

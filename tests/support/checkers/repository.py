@@ -91,13 +91,13 @@ HOST_POD = obj(
 
 
 def deployed(kind: str = "Service", /, *paths: str, **options: Any) -> list[dict[str, Any]]:
-    """Return the objects of a kind when releases are followed, which must give no errors."""
-    return [it.value for it in objects(*paths, follow_releases=True, **options) if it.value["kind"] == kind]
+    """Return the objects of a kind as validation renders them, which must give no errors."""
+    return [it.value for it in objects(*paths, is_validation=True, **options) if it.value["kind"] == kind]
 
 
 def outcome(*paths: str, **options: Any) -> str:
-    """Return the errors, or else the reasons for what is not rendered, when releases are followed."""
-    manifests = load(*paths, follow_releases=True, **options)
+    """Return the errors, or else the reasons for what is not rendered, as validation renders the input."""
+    manifests = load(*paths, is_validation=True, **options)
     return "\n".join([f"error: {message}" for message in errors(manifests).values()] or unrendered(manifests))
 
 

@@ -35,7 +35,7 @@ _BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
 _CONTENT: Final = re.compile(rb"^[ \t]*+[^#\s]", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
 
-JSON_START: Final = (b"{", b"[")
+_JSON_START: Final = (b"{", b"[")
 
 
 class NoInput(Exception):
@@ -198,7 +198,7 @@ def pieces(data: bytes, size: int) -> list[tuple[bytes, int]]:
 
     The last piece may be smaller. JSON is not split.
     """
-    return [(data, 1)] if data.lstrip().startswith(JSON_START) else split(data, min_size=size)
+    return [(data, 1)] if data.lstrip().startswith(_JSON_START) else split(data, min_size=size)
 
 
 def objects(inputs: Iterable[Input]) -> Iterator[Document]:
@@ -233,7 +233,7 @@ def scan_bytes(data: bytes, file: str, reader: YamlReader = read_yaml) -> Iterat
     the file is read as YAML from there on. That applies only if it is valid YAML, and is not named ``*.json``.
     """
     data = to_utf8(data)
-    if data.lstrip().startswith(JSON_START):
+    if data.lstrip().startswith(_JSON_START):
         try:
             yield from list(_json_documents(data, file))
         except DocumentError as error:

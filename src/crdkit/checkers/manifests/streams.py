@@ -33,7 +33,8 @@ def read(name: str, content: bytes, parsed: Sequence[Input]) -> list[Input]:
     if not parsed:
         raise NoInput(f"{name} is empty; {_ADVICE}")
     inputs = documents.changed(parsed, lambda item: replace(item, origin=Origin(_source(item), is_stream=True)))
-    if not content.endswith(b"\n") and not content.lstrip().startswith(documents.JSON_START):
+    # Renderers end their YAML with a newline. JSON need not, nor a single document that somebody has typed.
+    if not content.endswith(b"\n") and documents.SEPARATOR.search(content):
         message = f"the stream does not end with a newline; {_ADVICE}"
         inputs.append(Input(name, DocumentError(message, content.count(b"\n") + 1)))
     return inputs

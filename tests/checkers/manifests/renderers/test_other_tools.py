@@ -56,7 +56,7 @@ def test_a_test_cannot_claim_the_directories_above_it() -> None:
 
 def test_objects_that_deploy_others_are_not_counted_as_checked() -> None:
     write({"a.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={}), "b.yaml": helm_release()})
-    assert outcome(render=False) == "not supported: ApplicationSet\nnot supported: HelmRelease"
+    assert outcome().splitlines() == ["needs a renderer for Flux or Argo CD: what it deploys"] * 2
 
 
 def test_a_kuttl_suite_hides_no_numbered_directory() -> None:

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.checkers.charts import SERVICE, Repository, chart, flux_source, helm_release
-from tests.support.checkers.repository import commit, config_map, deployed, outcome, stream, write
+from tests.support.checkers.charts import SERVICE, Repository, chart
+from tests.support.checkers.repository import commit, config_map, deployed, outcome, write
 from tests.support.programs import needs_helm
 
 pytestmark = [pytest.mark.slow, needs_helm]
@@ -151,7 +151,7 @@ def test_no_plugin_is_run(repository: Repository, monkeypatch: pytest.MonkeyPatc
     entries = {"c": [{"apiVersion": "v2", "name": "c", "version": "1.0.0", "urls": ["s3://bucket/c.tgz"]}]}
     repository.content["/index.yaml"] = json.dumps({"apiVersion": "v1", "entries": entries}).encode()
     url = f"http://{repository.address}" if is_in_index else "s3://bucket"
-    write({"a.yaml": stream(helm_release("c", "HelmRepository"), flux_source("HelmRepository", url))})
+    umbrella(url)
     assert outcome(allow_remote=True).startswith("download failed" if is_in_index else "not supported")
     assert not Path("ran").exists()
 

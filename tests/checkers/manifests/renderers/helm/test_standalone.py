@@ -12,13 +12,12 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import loading
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
+from crdkit.checkers.manifests.origin import Origin, Overlay, Tool
 from tests.support.checkers.crontabs import make_crd
 from tests.support.checkers.repository import (
     commit,
     config_map,
     errors,
-    flux,
     load,
     names,
     needs_links,
@@ -56,7 +55,7 @@ def test_objects_are_attributed_to_their_templates() -> None:
         "c": ("chart/crds/b.yaml", 1),
         "d": ("chart/charts/db/templates/d.yaml", 1),
     }
-    origin = Origin("chart", Overlay("chart"), Substitution.NEVER, tool=Tool.CHART)
+    origin = Origin("chart", Overlay("chart"), Tool.CHART)
     assert ({it.origin for _, it in manifests.inputs}, manifests.depends_on_version) == ({origin}, True)
     assert skipped(manifests) == {
         "chart/templates/none.yaml": "not known to render with these values",
@@ -144,14 +143,6 @@ def test_excluded_template_is_not_checked() -> None:
     chart()
     write({"chart/templates/tests/b.yaml": template("b")})
     assert names(exclude=("tests",)) == ["a"]
-
-
-@needs_helm
-def test_flux_kustomization_in_a_chart_is_not_followed() -> None:
-    write(
-        {"chart/Chart.yaml": METADATA, "chart/templates/a.yaml": stream(flux("apps")), "apps/b.yaml": config_map("b")}
-    )
-    assert names() == ["apps", "b"]
 
 
 @needs_helm

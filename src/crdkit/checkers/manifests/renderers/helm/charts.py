@@ -296,7 +296,7 @@ def local(tree: Tree, directory: Path, checkout: files.Checkout) -> Chart:
 
 
 def remote(tree: Tree, repository: str, name: str, version: str) -> Chart:
-    """Return a chart from a Helm or OCI repository. ``version`` may be a range, or in OCI a digest.
+    """Return a chart from a Helm or OCI repository. ``version`` may be a range.
 
     Raises `DocumentError` if the repository lacks it, and `NotChecked` if it cannot be fetched for another reason.
     """

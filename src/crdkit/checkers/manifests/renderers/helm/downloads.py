@@ -22,7 +22,7 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason
 from crdkit.checkers.sandbox import processes, variables
 from crdkit.checkers.sandbox.processes import Command, ProcessError
 
-_EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?|sha256:\w++")
+_EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?")
 _LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])(?::[0-9]++)?/")
 _NO_TLS: Final = re.compile("server gave HTTP response to HTTPS client|does not look like a TLS handshake")
 """The messages with which Go reports a server without TLS."""
@@ -32,12 +32,12 @@ _MAX_UPDATE_BYTES: Final = 1 << 20
 
 
 def is_exact(version: str) -> bool:
-    """Return whether a version is one semantic version or a digest, as opposed to a range."""
+    """Return whether a version is one semantic version, as opposed to a range."""
     return _EXACT.fullmatch(version) is not None
 
 
 class ChartReference(NamedTuple):
-    """A chart in a repository. ``version`` may be a range, or in OCI a digest."""
+    """A chart in a repository. ``version`` may be a range."""
 
     repository: str
     name: str
@@ -52,13 +52,13 @@ class ChartReference(NamedTuple):
 def fetch(tree: Tree, reference: ChartReference) -> Path:
     """Return the directory of a chart in the cache, after running ``helm pull`` if necessary.
 
-    A version can be pushed again, so a cached copy is used only for a digest, or for the git revision that the input is
-    compared with. Raises `DocumentError` if a Helm repository lacks the chart or the version, or if an OCI registry has
-    only other versions. Raises `NotChecked` for any other failure.
+    A version can be pushed again, so a cached copy is used only for the git revision that the input is compared with.
+    Raises `DocumentError` if a Helm repository lacks the chart or the version, or if an OCI registry has only other
+    versions. Raises `NotChecked` for any other failure.
     """
     entry = tree.cache.path("charts", json.encode([reference.place, reference.version]))
     copies = sorted(entry.parent.glob(f"{entry.name}-*"))
-    if copies and (tree.options.is_base or reference.version.startswith("sha256:")):
+    if copies and tree.options.is_base:
         return copies[0]
     if programs.find(tree, "helm") is None:
         raise NotChecked(Reason.NEEDS_HELM, reference.place)
@@ -169,8 +169,6 @@ class _Download:
 
     def _arguments(self, version: str) -> list[str]:
         """Return the arguments that name a version of the chart."""
-        if self._is_oci and version.startswith("sha256:"):
-            return [*self._flags, "--", f"{self._chart}@{version}"]
         return [*self._flags, f"--version={version}", "--", self._chart]
 
     def _helm(self, *arguments: str) -> bytes:

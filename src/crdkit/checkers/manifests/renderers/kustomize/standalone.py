@@ -14,6 +14,7 @@ from typing import Final
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import files, gitops
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.manifests.origin import Origin
 from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.build import Build
@@ -69,14 +70,23 @@ def plan_kustomizations(tree: Tree, found: FoundKustomizations, written: Sequenc
     ``written`` has the objects in all files of the input.
     """
     yield from _plan_files(tree, found, found.unlisted)
-    # Flux lets a kustomization read files outside its directory, and Argo CD can be configured to.
-    uses_gitops = any(gitops.deploys_others(document.value) for document in written)
-    flags = ["--load-restrictor=LoadRestrictionsNone"] if uses_gitops else []
+    flags = ["--load-restrictor=LoadRestrictionsNone"] if _may_read_outside(written) else []
     for inputs in _roots(tree, found.buildable):
         directory = inputs.file.parent
         yield builds.plan(tree, inputs, Origin(tree.name(directory), tree.overlay(directory)), flags)
     in_unused_components = found.resources - {path for inputs in found.buildable for path in inputs.resources}
     yield from _plan_files(tree, found, [path for path in found.files if path in in_unused_components])
+
+
+def _may_read_outside(written: Sequence[Document]) -> bool:
+    """Return whether the tool that deploys the input lets a kustomization read files outside its directory.
+
+    Flux always does. Argo CD does if its ``kustomize.buildOptions``, in a ConfigMap or in Helm values, say so.
+    """
+    if any(group_kind(document.value) == gitops.KUSTOMIZATION for document in written):
+        return True
+    texts = (document.source.data for document in written)
+    return any(b"LoadRestrictionsNone" in text and b"buildOptions" in text for text in texts)
 
 
 def _roots(tree: Tree, buildable: list[KustomizationInputs]) -> list[KustomizationInputs]:
