@@ -41,6 +41,12 @@ def test_the_source_is_what_the_renderer_has_marked(comment: str, metadata: dict
     assert document.origin.label == source
 
 
+@pytest.mark.parametrize(("metadata", "namespace"), [({}, "shop"), ({"namespace": "own"}, "own")])
+def test_the_mark_of_argo_cd_supplies_a_missing_namespace(metadata: dict[str, str], namespace: str) -> None:
+    (document,) = documents.parsed(read(stream(marked(APPLICATION | metadata))))
+    assert document.value["metadata"]["namespace"] == namespace
+
+
 @pytest.mark.parametrize("text", ["", "\n", "---\n# Source: a\n---\n", '{"kind": "List", "items": []}'])
 def test_an_empty_stream_is_no_input(text: str) -> None:
     with pytest.raises(NoInput, match="<stdin> is empty; the program that wrote it may have failed"):

@@ -32,12 +32,21 @@ def read(name: str, content: bytes, parsed: Sequence[Input]) -> list[Input]:
     """
     if not parsed:
         raise NoInput(f"{name} is empty; {_ADVICE}")
-    inputs = documents.changed(parsed, lambda item: replace(item, origin=Origin(_source(item), is_stream=True)))
+    inputs = documents.changed(parsed, _with_marks)
     # Renderers end their YAML with a newline. JSON need not, nor a single document that somebody has typed.
     if not content.endswith(b"\n") and documents.SEPARATOR.search(content):
         message = f"the stream does not end with a newline; {_ADVICE}"
         inputs.append(Input(name, DocumentError(message, content.count(b"\n") + 1)))
     return inputs
+
+
+def _with_marks(document: Document) -> Document:
+    """Return an object with its source, and with the namespace that ``argocd app manifests`` has only in its mark."""
+    manifest = document.value
+    namespace = _tracking_id(manifest).split(":", 2)[-1].rpartition("/")[0]
+    if namespace and not string_at(manifest, "metadata", "namespace"):
+        manifest = manifest | {"metadata": manifest["metadata"] | {"namespace": namespace}}
+    return replace(document, value=manifest, origin=Origin(_source(document), is_stream=True))
 
 
 def _source(document: Document) -> str:
@@ -57,9 +66,14 @@ def _deployers(manifest: JsonObject) -> Iterator[str]:
         if name := string_at(manifest, "metadata", "labels", f"{group}/name"):
             namespace = string_at(manifest, "metadata", "labels", f"{group}/namespace")
             yield display_name({"kind": kind, "metadata": {"name": name, "namespace": namespace}})
-    # The annotation is NAME:GROUP/KIND:..., where NAME begins with "NAMESPACE_" outside Argo CD's own namespace.
-    if tracking_id := string_at(manifest, "metadata", "annotations", "argocd.argoproj.io/tracking-id"):
+    if tracking_id := _tracking_id(manifest):
+        # Outside Argo CD's own namespace, the name of an Application begins with "NAMESPACE_".
         yield f"Application {tracking_id.partition(':')[0].rpartition('_')[2]}"
+
+
+def _tracking_id(manifest: JsonObject) -> str:
+    """Return Argo CD's annotation, which has the form ``APPLICATION:GROUP/KIND:NAMESPACE/NAME``, or else ""."""
+    return string_at(manifest, "metadata", "annotations", "argocd.argoproj.io/tracking-id")
 
 
 def without_output(objects: Sequence[Document]) -> list[Document]:

@@ -193,14 +193,15 @@ class Plan:
                 yield Role.CATALOG if from_catalog else Role.EXISTING, item
 
     def _step(self, document: Document, role: Role, file: str, number: int) -> Step:
-        """Return the step for a manifest. A cluster-scoped object of a chart loses its namespace.
+        """Return the step for a manifest. A cluster-scoped object of a chart or a stream loses its namespace.
 
         An object that was rendered with placeholders gets the stage of a dry run, so that it affects no other object.
         So does a LimitRange with a variable such as ``max: ${LIMIT}``. If a policy needs such an object as its
         parameter, `_params_first` still has it stored.
         """
         kind = group_kind(document.value)
-        if document.origin.tool is not Tool.UNKNOWN and not self._namespaced.get(kind, True):
+        is_rendered = document.origin.tool is not Tool.UNKNOWN or document.origin.is_stream
+        if is_rendered and not self._namespaced.get(kind, True):
             document = replace(document, value=without_metadata(document.value, "namespace"))
         name = display_name(document.value, namespaced=self._namespaced.get(kind, False))
         if document.origin.label:
