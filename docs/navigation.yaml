@@ -101,7 +101,6 @@ subtrees:
   - file: docs/reference/validate
   - file: docs/reference/inputs
   - file: docs/reference/sandbox
-  - file: docs/reference/gitops
   - file: docs/reference/versions
   - file: docs/reference/conversion-tests
   - file: docs/reference/explore

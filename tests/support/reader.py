@@ -20,7 +20,7 @@ from tests.support.requirements import Requirement
 from tests.support.terminal import Terminal, open_terminal
 
 QUICK_STARTS = [page for page in PAGES if page.startswith("docs/quick-starts/") and code_blocks(ROOT / page)]
-PROGRAMS = {"kubectl": Requirement.KUBECTL, "helm": Requirement.HELM}
+PROGRAMS = {"kubectl": Requirement.KUBECTL, "helm": Requirement.HELM, "flux": Requirement.FLUX}
 PIP_DIRECTORIES = (".pip", ".config/pip", ".cache/pip")
 
 needs_bash = pytest.mark.skipif(os.name != "posix" or not shutil.which("bash"), reason="needs bash")
@@ -34,7 +34,7 @@ def runnable_blocks(page: str) -> list[Block]:
 def programs_of(page: str) -> set[str]:
     """Return the programs that the commands of a page run, and that a machine may lack."""
     commands = "".join(block.source for block in runnable_blocks(page) if not block.filename)
-    return set(re.findall(r"\b(cargo|go|helm|kubectl|mvn) ", commands))
+    return set(re.findall(r"\b(cargo|flux|go|helm|kubectl|mvn) ", commands))
 
 
 def reader_terminal(directory: Path, variables: Mapping[str, str]) -> AbstractContextManager[Terminal]:
