@@ -388,6 +388,30 @@ def test_a_pipe_beside_a_chart_is_checked_for_every_version() -> None:
 
 @pytest.mark.slow
 @needs_helm
+@pytest.mark.skipif(os.name != "posix", reason="needs /dev/fd")
+@pytest.mark.parametrize("option", ["--helm-values=", "--helm-values=values.yaml,", "--helm-option=--values="])
+def test_helm_values_in_a_pipe_reach_every_rendering(option: str) -> None:
+    """Two charts are rendered for two versions and two revisions. Each error needs the value in both revisions."""
+    for revision in ("old", "new"):
+        secret = obj("Secret", "{{ .Values.name }}-{{ .Capabilities.KubeVersion.Minor }}", type=revision)
+        for chart in ("a", "b"):
+            write({f"{chart}/Chart.yaml": CHART["chart/Chart.yaml"], f"{chart}/values.yaml": {"name": revision}})
+            write({f"{chart}/templates/a.yaml": secret})
+        if revision == "old":
+            commit()
+    reader, writer = os.pipe()
+    with os.fdopen(writer, "w", encoding="utf-8") as pipe:
+        pipe.write("name: piped")
+    with os.fdopen(reader, encoding="utf-8"):
+        report = validate(
+            ".", f"{option}/dev/fd/{reader}", "--against=old", "--kube-version=1.33", "--kube-version=1.34"
+        )
+    found = sorted((finding["object"].split()[1], finding["field"]) for finding in report["findings"])
+    assert found == [("default/piped-33", "type")] * 2 + [("default/piped-34", "type")] * 2
+
+
+@pytest.mark.slow
+@needs_helm
 @pytest.mark.parametrize("arguments", [["-"], ["--against", "-"]])
 def test_a_chart_beside_a_pipe_is_rendered_for_every_version(arguments: list[str]) -> None:
     config_map = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: "

@@ -212,6 +212,8 @@ def _requested_values(tree: Tree, chart: Chart, patterns: Sequence[str]) -> list
     """
 
     def matching(pattern: str) -> list[Path]:
+        if tree.options.trusts_helm_values and files.is_pipe(Path(pattern)):
+            return [Path(pattern)]  # Its resolved name would have the ID of this process.
         for root in (chart.directory, tree.working_directory):
             if names := glob.glob(pattern, root_dir=root):  # noqa: PTH207
                 for directory in {(root / name).parent for name in names}:  # `locate` follows its links.
@@ -226,6 +228,9 @@ def _read(tree: Tree, chart: Chart, paths: Sequence[Path]) -> list[Document]:
     """Return the values in some files. Only the command line may name one outside the checkout."""
     values = []
     for path in paths:
+        if tree.options.trusts_helm_values and files.is_pipe(path):
+            values += releases.parse_values(_named_file(tree, str(path)), str(path), 1)
+            continue
         files.Checkout.around(path).check(path)
         if not (tree.options.trusts_helm_values or chart.checkout.contains(path)):
             raise NoInput(f"the value file {path.name} is outside the checkout; give it on the command line")
@@ -278,9 +283,7 @@ def _plan(tree: Tree, chart: Chart, value_set: _ValueSet, *, uses_gitops: bool) 
     """
     paths = value_set.paths
     directory = chart.directory
-    names = ", ".join(
-        os.path.relpath(path, directory if directory in path.parents else tree.working_directory) for path in paths
-    )
+    names = ", ".join(_value_file_name(tree, chart, path) for path in paths)
     label = f"{tree.name(directory)} with {names}" if paths else tree.name(directory)
     origin = Origin(label, tree.overlay(directory)._replace(variant=names), Tool.CHART)
     if tree.options.is_validation and not uses_gitops:
@@ -324,6 +327,13 @@ def _release(tree: Tree, chart: Chart, value_set: _ValueSet, tool: Tool) -> Rele
         may_need_values=value_set.is_guess,
         other_values=other_values,
     )
+
+
+def _value_file_name(tree: Tree, chart: Chart, path: Path) -> str:
+    """Return the name of a value file in reports, which also pairs a rendering with that of an earlier revision."""
+    if files.is_pipe(path):
+        return str(path)
+    return os.path.relpath(path, chart.directory if chart.directory in path.parents else tree.working_directory)
 
 
 def _in_release_namespace(document: Document) -> Document:
