@@ -13,6 +13,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents, loading
 from crdkit.checkers.manifests.hooks import is_installed
 from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
+from crdkit.checkers.report.escaping import without_credentials
 from crdkit.testing.errors import ManifestError
 
 Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]"
@@ -28,7 +29,7 @@ def read(manifest: Manifest, options: Callable[[], ReadOptions], *, strict: bool
     try:
         objects = [_checked(document, strict=strict) for document in _documents(manifest, options)]
     except (documents.NoInput, OSError) as error:
-        raise ManifestError(str(error)) from None
+        raise ManifestError(without_credentials(str(error))) from None
     if not objects:
         raise ManifestError("no objects to apply")
     return sorted(objects, key=lambda obj: _APPLY_ORDER.get(obj.value["kind"], len(_APPLY_ORDER)))

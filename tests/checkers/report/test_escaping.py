@@ -177,3 +177,15 @@ def test_json_of_long_findings_is_still_an_exact_baseline() -> None:
     known = baseline.Baseline(formats.render(Report([finding("##[a]\u202e")]), Output.JSON).encode())
     assert not known.accepts(finding("##[b]\u202e"))
     assert known.accepts(finding("##[a]\u202e"))
+
+
+@pytest.mark.parametrize("credentials", ["user:password", "token", "token:", "a@b.c:d@e", "user:a/b+c="])
+def test_credentials_of_a_url_are_hidden(credentials: str) -> None:
+    assert escaping.terminal(f"at https://{credentials}@host/a@b: c") == "at https://***@host/a@b: c"
+
+
+@pytest.mark.parametrize(
+    "text", ["ssh://git@host/a", "oci://host:5000/a@sha256:0", "oci://[::1]:5000/a@b", '["https://host","a@b.c"]']
+)
+def test_url_without_credentials_is_unchanged(text: str) -> None:
+    assert escaping.terminal(text) == text

@@ -22,6 +22,7 @@ from crdkit.checkers.manifests import loading, sources
 from crdkit.checkers.manifests.documents import Document, NoInput, parse, parsed
 from crdkit.checkers.manifests.identity import entry_versions
 from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.report.escaping import without_credentials
 
 
 @record
@@ -49,7 +50,7 @@ class AffectedObject:
     def as_json(self) -> JsonObject:
         """Return the object as ``crdkit diff -o json`` prints it, with its file and line joined in ``source``."""
         details = {name: value for name, value in asdict(self).items() if name not in ("file", "line")}
-        return {"source": f"{self.file}:{self.line}", **details}
+        return {"source": f"{without_credentials(self.file)}:{self.line}", **details}
 
     def describe(self) -> Iterator[str]:
         """Yield the effect on the object, and then each of its causes."""

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.report.escaping import without_credentials
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.report.formats import finding_json
 
@@ -115,7 +116,7 @@ def _without_places(finding: JsonObject) -> JsonObject:
     The file stands in for the object if there is none. The message of a parser or a renderer can name places too.
     """
     entry = {key: finding[key] for key in _KEYS if finding.get(key)}
-    message = entry.get("message", "")
+    message = without_credentials(entry.get("message", ""))
     if "object" in entry:
         return entry | {"object": _RENDERED_FROM.sub("", entry["object"]), "message": _OTHER_PLACE.sub(r"\1", message)}
     file, message = (text.replace(f"{Path.cwd()}{os.sep}", "") for text in (finding["file"], message))

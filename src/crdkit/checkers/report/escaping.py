@@ -23,6 +23,13 @@ _BACKTICKS: Final = re.compile(r"`+")
 _TOO_MANY_BACKTICKS: Final = re.compile(r"`{20,}")
 """GitHub's parser does not recognize delimiters of any length."""
 _ILLEGAL_IN_XML: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
+_CREDENTIALS: Final = re.compile(r'://(?!git@)(?:[^/\s"]+|[^/\s":@\[]++:(?![0-9]++/)[^\s"@]{1,256})@')
+"""The user information of a URL. A user name can be a token, and a password can have a slash that is not escaped."""
+
+
+def without_credentials(text: str) -> str:
+    """Return text with ``***`` in place of the user name and the password of each URL. All formats do this."""
+    return _CREDENTIALS.sub("://***@", text)
 
 
 def terminal(text: str, *, multiline: bool = False, whole: bool = False) -> str:
@@ -99,7 +106,8 @@ def json(value: Json, *, whole: Collection[str] = (), indented: bool = False) ->
 
 
 def _shorten(text: str) -> str:
-    """Replace the middle of a text that is longer than `MAX_LENGTH` with a note."""
+    """Remove credentials from a text, and replace its middle with a note if it is longer than `MAX_LENGTH`."""
+    text = without_credentials(text)
     if len(text) <= MAX_LENGTH:
         return text
     kept = MAX_LENGTH * 2 // 5  # This leaves room for a prefix, so that the text is not shortened a second time.

@@ -15,6 +15,7 @@ from xml.etree import ElementTree as ET
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping
+from crdkit.checkers.report.escaping import without_credentials
 from crdkit.checkers.report.findings import VERSION_OPTION, Finding, Report, Severity, Subject
 from crdkit.checkers.report.unchecked import NOT_YAML, Unchecked
 
@@ -116,7 +117,7 @@ def unchecked(report: Report) -> list[JsonObject]:
     """Return each file or object that was ``skipped`` or is ``partial``, with the reason, as ``-o json`` prints it."""
     result = []
     for file, name, status, cause in _entries(report):
-        entry = {"file": file, "object": name, "status": status, "reason": str(cause)}
+        entry = {"file": without_credentials(file), "object": name, "status": status, "reason": str(cause)}
         if cause.reason.remedy:
             entry["remedy"] = cause.reason.remedy
         result.append(entry)
@@ -218,12 +219,12 @@ def _markdown(report: Report) -> str:
 def finding_json(finding: Finding) -> JsonObject:
     """Return a finding as ``-o json`` prints it."""
     return {
-        "file": finding.file,
+        "file": without_credentials(finding.file),
         "line": finding.line,
         "severity": finding.severity.value,
         "object": finding.subject.name,
         "field": "" if finding.field == "<nil>" else finding.field,
-        "message": finding.message,
+        "message": without_credentials(finding.message),
         **{key: text for key, text in (("rule", finding.rule), ("why", finding.why), ("fix", finding.fix)) if text},
         **finding.details,
         **({"covers": list(finding.covers)} if finding.covers else {}),
