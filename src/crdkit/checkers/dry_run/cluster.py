@@ -40,6 +40,7 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import ABSENT, Entry
 from crdkit.checkers.dry_run import kubectl_apply
+from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import (
     ValidationResult,
     error_at,
@@ -76,6 +77,8 @@ class DeployClient:
     annotates: bool = True
     """Whether client-side apply records the manifest in an annotation, which limits its size and needs its name."""
     user: User = _ADMIN
+    patches_from: JsonObject | None = None
+    """For a client-side update by Helm, the object's manifest in the release, which is empty if it is not known."""
 
 
 DEFAULT_DEPLOYER: Final = DeployClient()
@@ -233,17 +236,20 @@ class TargetCluster:
             self._last_applied.pop(entry.key, None)
             self._with_managers.discard(entry.key)
 
-    async def restore_stored_versions(self, crd: JsonObject) -> None:
-        """Give a stored CRD the ``storedVersions`` of its manifest, which a create has dropped."""
-        versions, resource = items_at(crd, "status", "storedVersions"), self._registry.crd_resource
-        if (
-            versions
-            and all(isinstance(version, str) for version in versions)
-            and (entry := self._stored(resource, crd))
-        ):
-            stored = json.decode(entry.value)
+    async def restore_history(self, old: JsonObject) -> None:
+        """Give a stored object what a create has dropped from ``old``: managedFields, and a CRD's storedVersions."""
+        managers = items_at(old, "metadata", "managedFields")
+        versions = items_at(old, "status", "storedVersions") if is_crd(old) else []
+        resource = self.find(old)
+        if not (resource and (managers or versions) and (entry := self._stored(resource, old))):
+            return
+        stored = deep_copy(await resource.main.read(entry))
+        if versions and all(isinstance(version, str) for version in versions):
             stored["status"]["storedVersions"] = versions
-            await self._registry.cache.put(entry.key, json.encode(stored), expected=entry.revision)
+        stored["metadata"]["managedFields"] = managers or stored["metadata"].get("managedFields")
+        await self.restore(resource, stored)
+        if not managers:
+            self._with_managers.discard(entry.key)
 
     async def restore_crd(self, crd: JsonObject) -> None:
         """Put a new CRD, which is valid and established, straight into storage."""
@@ -288,7 +294,14 @@ class TargetCluster:
 
         If the tool is unknown, a custom resource is replaced. A built-in object is merged all the same, to keep fields
         that the server sets, such as a cluster IP, but without the stale defaults and list items that kubectl keeps.
+        Helm merges a built-in object as kubectl does, but sends only the chart's changes for a custom resource.
         """
+        kube = self._registry.kube
+        if (recorded := deployer.patches_from) is not None:
+            live = await resource.main.read(entry)
+            if not resource.info.typed:
+                return kubectl_apply.patched(live, recorded, manifest)
+            return kubectl_apply.updated(live, recorded, manifest, kube, merge_lists=bool(recorded))
         is_kubectl = deployer.method is Method.CLIENT_SIDE
         if not (is_kubectl or resource.info.typed):
             return manifest | {"metadata": manifest["metadata"] | {"resourceVersion": str(entry.revision)}}
@@ -296,7 +309,6 @@ class TargetCluster:
         if previous and not is_kubectl:
             with suppress(ObjectDecodeError):
                 previous = _without_empty_metadata(_decoded(resource, previous))
-        kube = self._registry.kube
         return kubectl_apply.updated(live, previous, manifest, kube, merge_lists=is_kubectl or bool(previous))
 
     async def ensure_namespace(self, name: str) -> None:

@@ -12,6 +12,7 @@ from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.patch import merge_patch
 from crdkit.apimachinery.scheme.merge_keys import merge_keys, retain_keys
 from crdkit.apimachinery.scheme.types import find_type_name
 from crdkit.apiserver.managedfields import last_applied
@@ -40,6 +41,23 @@ def updated(
         merge = _Merge(keys, retain_keys(type_name, kube))
     result = merge.maps(live, previous, manifest, "")
     return result | {"metadata": {"resourceVersion": live["metadata"]["resourceVersion"]} | result["metadata"]}
+
+
+def patched(live: JsonObject, previous: JsonObject, manifest: JsonObject) -> JsonObject:
+    """Return the ``live`` object after a JSON merge patch with the differences between two manifests.
+
+    Unlike `updated`, this does not undo another client's change to a field that both manifests agree on.
+    """
+    return merge_patch.apply_patch(live, _differences(previous, manifest))
+
+
+def _differences(previous: JsonObject, manifest: JsonObject) -> JsonObject:
+    patch: JsonObject = {name: None for name in previous if name not in manifest}
+    for name, value in manifest.items():
+        if name not in previous or previous[name] != value:
+            are_maps = isinstance(value, dict) and isinstance(previous.get(name), dict)
+            patch[name] = _differences(previous[name], value) if are_maps else value
+    return patch
 
 
 def annotated(manifest: JsonObject, namespace: str) -> JsonObject:

@@ -22,6 +22,7 @@ from crdkit.apimachinery.gocompat.yaml import YamlError
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.origin import PLAIN, Assumption, Origin
@@ -129,6 +130,11 @@ class Document:
     def is_unused(self) -> bool:
         """Whether the object is probably not deployed, such as one in test data."""
         return any(assumption.cause.reason is Reason.NOT_DEPLOYED for assumption in self.assumptions)
+
+    @property
+    def is_exported(self) -> bool:
+        """Whether the object was read or exported from a cluster, and so is more than a manifest."""
+        return not self.is_in_base and bool(string_at(self.value, "metadata", "uid"))
 
     @property
     def is_in_crds_directory(self) -> bool:

@@ -10,8 +10,8 @@ steps:
 3. `relations` checks what no single request shows, such as a hook that needs an object which comes later.
 4. `batches` divides the clusters' steps among processes. Each batch gets a new server.
 5. `runner` applies the steps of a batch and reports the responses. `sender` sends each manifest as its deploy tool
-   would (`delivery`), guesses its unknown values (`unknown_values`), and tries a workload's first pod (`pods`,
-   `workloads`). `assumptions` finds the errors that are uncertain, and `gate_hints` those that a feature gate causes.
+   would (`delivery`, `releases`), guesses its unknown values (`unknown_values`), and tries a workload's first pod
+   (`pods`, `workloads`). `assumptions` finds the uncertain errors, and `gate_hints` those that a feature gate causes.
 
 These terms are used throughout:
 

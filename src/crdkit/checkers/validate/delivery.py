@@ -4,23 +4,63 @@ from __future__ import annotations
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
-from crdkit.apimachinery.meta.values import mapping_at, string_at
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
+from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Tool
-from crdkit.checkers.validate import updates
+from crdkit.checkers.report.unchecked import Reason, Unchecked
+from crdkit.checkers.validate import releases, updates
 from crdkit.checkers.validate.plan import Step
+from crdkit.checkers.validate.releases import Release
+from crdkit.checkers.validate.settings import Settings
 
 
 def of(document: Document, chosen: DeployClient) -> DeployClient:
-    """Return how an object is sent. ``chosen`` has ``--method`` and related options, which override Helm's way."""
+    """Return how an object is sent if the state of its cluster is not known.
+
+    ``chosen`` has ``--method`` and related options, which override Helm's way.
+    """
     if document.origin.tool is not Tool.HELM or chosen != DEFAULT_DEPLOYER:
         return chosen
     method = Method.SERVER_SIDE if document.origin.is_server_side else Method.CREATE_OR_UPDATE
     if not string_at(document.value, "metadata", "name"):  # Only a create supports generateName.
         method = Method.CREATE
-    return DeployClient(method, "helm", force_conflicts=True)
+    return DeployClient(method, releases.FIELD_MANAGER, force_conflicts=True)
+
+
+def is_sent_by_helm(document: Document, settings: Settings) -> bool:
+    """Return whether Helm applies an object to a cluster, and not another tool that the user's options point to."""
+    chosen = settings.deployer
+    is_other_manager = settings.is_field_manager_given and chosen.field_manager != releases.FIELD_MANAGER
+    is_kubectl = chosen.method in (Method.CREATE, Method.CLIENT_SIDE)
+    return document.origin.tool is Tool.HELM and not (is_other_manager or is_kubectl)
+
+
+def in_release(document: Document, old: Document | None, release: Release, chosen: DeployClient) -> DeployClient:
+    """Return how Helm sends an object to a cluster. ``--method server-side`` stands for its ``--server-side=true``."""
+    is_hook = bool(hooks.events(document))
+    is_automatic = document.origin.is_server_side and not release.is_client_side
+    if not string_at(document.value, "metadata", "name"):
+        return DeployClient(Method.CREATE, releases.FIELD_MANAGER)
+    if is_automatic or chosen.method is Method.SERVER_SIDE:
+        return DeployClient(Method.SERVER_SIDE, releases.FIELD_MANAGER, chosen.force_conflicts and not is_hook)
+    if is_hook and old:
+        return DeployClient(Method.CREATE, releases.FIELD_MANAGER)
+    recorded = release.recorded(old.value) if old else None
+    return DeployClient(Method.CREATE_OR_UPDATE, releases.FIELD_MANAGER, patches_from=recorded or {})
+
+
+def missing_state(old: Document, release: Release, deployer: DeployClient) -> Unchecked | None:
+    """Return what Helm's update of an ``old`` object depends on and ``--against`` lacks, or None."""
+    managers = {string_at(entry, "manager") for entry in items_at(old.value, "metadata", "managedFields")}
+    if deployer.method is Method.SERVER_SIDE and not managers:
+        return Unchecked(Reason.NEEDS_CLUSTER, "the object's managedFields")
+    may_be_recorded = not managers or releases.FIELD_MANAGER in managers
+    if deployer.patches_from is not None and release.manifests is None and may_be_recorded:
+        return Unchecked(Reason.NEEDS_CLUSTER, "the Secret in which Helm records the release")
+    return None
 
 
 def is_method_unknown(document: Document, chosen: DeployClient) -> bool:

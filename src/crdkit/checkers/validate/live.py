@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, sources
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import object_key
+from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.validate import releases
 
 if TYPE_CHECKING:
     from crdkit.checkers.remote.client import Client
@@ -36,8 +39,13 @@ def read_existing(source: str, inputs: Sequence[Input]) -> list[Input]:
 
     Raises `NoInput` if a request fails, for example for lack of permission.
     """
+    manifests = list(documents.objects(inputs))
     with sources.connect(source, "objects") as client:
-        found = list(_relevant(_Reader(client), [document.value for document in documents.objects(inputs)]))
+        reader = _Reader(client)
+        found = list(_relevant(reader, [document.value for document in manifests]))
+        if any(document.origin.tool is Tool.HELM for document in manifests):
+            for key in sorted(set(filter(None, map(releases.key_of, found)))):
+                found += reader.read_revisions(key)
     by_name = {_file_name(source, obj): obj for obj in found}
     return [item for name, obj in by_name.items() for item in documents.parse(json.encode(obj), name)]
 
@@ -88,6 +96,14 @@ class _Reader:
         found = [self._get(f"{path}/{quote(name, safe='')}")] if name else self._client.list(path)
         return [{"apiVersion": api_version, "kind": kind} | obj for obj in found if obj]
 
+    def read_revisions(self, key: releases.ReleaseKey) -> list[JsonObject]:
+        """Return the Secrets in which Helm records a release. The list is empty if the user may not read them."""
+        if names.dns1123_label(key.namespace) or names.dns1123_subdomain(key.name):
+            return []
+        query = urlencode({"labelSelector": f"owner=helm,name={key.name},status in (deployed,failed)"})
+        found = self._get(f"/api/v1/namespaces/{key.namespace}/secrets?{query}", tolerated=(400, 403))
+        return [{"apiVersion": "v1", "kind": "Secret"} | secret for secret in found.get("items") or ()]
+
     def _find_resource(self, discovery_path: str, kind: str) -> JsonObject | None:
         """Return the entry for a kind in the discovery document of an API version, if its objects can be read."""
         if discovery_path not in self._resources:
@@ -97,8 +113,8 @@ class _Reader:
                 return resource
         return None
 
-    def _get(self, path: str) -> JsonObject:
-        """Return the response to a GET. It is empty for 404, and for a name such as ``..`` that leads elsewhere."""
+    def _get(self, path: str, *, tolerated: Collection[int] = (404,)) -> JsonObject:
+        """Return the response to a GET. It is empty for a ``tolerated`` status, and for a name such as ``..``."""
         from crdkit.checkers.remote.client import ApiError  # noqa: PLC0415 (most runs read only files)
 
         if {".", ".."} & set(path.split("/")):
@@ -106,6 +122,6 @@ class _Reader:
         try:
             return self._client.call("GET", path)
         except ApiError as error:
-            if error.code != 404:
+            if error.code not in tolerated:
                 raise
             return {}

@@ -16,13 +16,13 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.manifests import documents, files, git, loading, sources
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
-from crdkit.checkers.manifests.identity import display_name, group_kind
+from crdkit.checkers.manifests.identity import display_name, group_kind, object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate import live, validator, versions
+from crdkit.checkers.validate import live, releases, validator, versions
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.settings import Settings
 
@@ -163,6 +163,10 @@ def _hints(options: Options, manifests: Manifests) -> Iterator[str]:
     if any(entry.cause.reason is Reason.NEEDS_REMOTE for entry in manifests.unrendered):
         yield "To fetch the charts and bases that are not in the checkout, add: --allow-remote"
     yield from manifests.hints
+    rendered = (document.value for document in documents.objects(manifests.inputs) if document.template)
+    has_cluster = any(source.startswith(sources.CLUSTER) for source in options.against)
+    if has_cluster and any(releases.DEFAULT_NAME in object_key(manifest).name for manifest in rendered):
+        yield "To find the objects of a release in the cluster, add: --helm-option=--name-template=RELEASE"
     kinds = {group_kind(document.value) for document in documents.objects(manifests.inputs)}
     names = {name.lower(): name for kind in sorted(kinds) for name in (kind.kind, str(kind))}
     for ignored in options.settings.ignore_kinds:

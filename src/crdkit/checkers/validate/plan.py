@@ -161,6 +161,9 @@ class Plan:
             else:
                 self.parse_errors.append(parse_finding(Subject(file, number), document))
         self.steps = in_order(_params_first(steps))
+        old = [step for step in steps if len(inputs) <= step.subject.number < len(inputs) + len(against)]
+        self.exported = {step.key: step.document.value for step in old if step.document.is_exported}
+        """The objects of ``against`` that come from a cluster."""
 
     def _learn_kinds(self, manifests: Iterable[JsonObject]) -> None:
         """Record the apiVersions and the scope of the kind that each CRD among some manifests defines."""

@@ -9,6 +9,7 @@ old versions. Nothing here writes to a report.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -17,13 +18,15 @@ from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind
 from crdkit.checkers.report.findings import Subject
 from crdkit.checkers.responses import unknown_kinds
-from crdkit.checkers.validate import delivery, pods, updates
+from crdkit.checkers.validate import delivery, pods, releases, updates
 from crdkit.checkers.validate.crd_sources import crd_cache
 from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
+from crdkit.checkers.validate.releases import Release
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.unknown_values import guesses, placeholders, secrets
 
@@ -38,6 +41,8 @@ class Sender:
         self._plan = plan
         self._settings = settings
         self._pods = pods.PodCheck(cluster, steps)
+        self._releases: dict[str, Release] = {}
+        """The release of each rendering of a chart, by its label."""
         self.inputs = {step.key: step for step in steps if step.is_input}
         """The last manifest of the input for each object, which is the one that takes effect."""
         self.existing = {step.key: step for step in steps if not step.is_input}
@@ -54,9 +59,27 @@ class Sender:
 
     def delivery_of(self, step: Step) -> DeployClient:
         """Return the method and the field manager with which a step's manifest is sent."""
-        if step.role is Role.CONTEXT:  # Its tool's method is checked in the batch in which it is a checked step.
+        old = self.old_version(step)
+        is_live = old and old.is_exported
+        # Another batch checks the method of such a step. But a conflict must keep the live object in every batch.
+        if step.role is Role.CONTEXT and not is_live:
             return DEFAULT_DEPLOYER
-        return delivery.of(step.document, self._settings.deployer)
+        if release := self._release_of(step):
+            return delivery.in_release(step.document, old, release, self._settings.deployer)
+        return self._settings.deployer if is_live else delivery.of(step.document, self._settings.deployer)
+
+    def _release_of(self, step: Step) -> Release | None:
+        """Return the release of a step, or None unless Helm sends it and ``--against`` has the state of a cluster."""
+        exported = self._plan.exported
+        old = self.old_version(step)
+        if not (exported and delivery.is_sent_by_helm(step.document, self._settings)) or (old and not old.is_exported):
+            return None
+        label = step.document.origin.label
+        if label not in self._releases:
+            keys = [other.key for other in self._plan.steps if other.is_input and other.document.origin.label == label]
+            live = [exported[key] for key in keys if key in exported]
+            self._releases[label] = releases.find(live, exported.values(), self._settings.helm_option)
+        return self._releases[label]
 
     async def validate(self, step: Step, *, store: bool = False) -> placeholders.Outcome:
         """Return the response to a manifest and to its first pod, without the errors that unknown values may cause.
@@ -73,10 +96,23 @@ class Sender:
         outcome = await placeholders.check(step.document, guesses.Target(send, old.value if old else {}))
         if step.previous and (resource := self._cluster.find(step.previous.value)):
             await self._cluster.forget(resource, step.previous.value)
+        if old and not outcome.unchecked and (release := self._release_of(step)):
+            outcome = outcome._replace(unchecked=delivery.missing_state(old, release, self.delivery_of(step)))
         return outcome._replace(update_problem=problem)
 
     async def _deliver(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
-        """Send a manifest as its deploy tool would."""
+        """Send a manifest as its deploy tool would, and add the error that Helm itself would raise."""
+        release = self._release_of(step)
+        if release is None or hooks.events(step.document) or step.document.is_in_crds_directory:
+            return await self._send(step, manifest, store=store)
+        result = await self._send(step, release.with_ownership(manifest), store=store)
+        live = self._plan.exported.get(step.key)
+        if live and not step.document.is_create_only and (error := release.ownership_error(live)):
+            return replace(result, object=None, errors=[error, *result.errors])
+        return result
+
+    async def _send(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
+        """Send a manifest with the method and the field manager of its step."""
         deployer = self.delivery_of(step)
         result = await self.apply(step, manifest, deployer, store=store)
         if result.code == 500 and deployer not in (self._settings.deployer, DEFAULT_DEPLOYER):
@@ -114,12 +150,13 @@ class Sender:
         update = self.inputs.get(step.key)
         if step.document.is_stored:
             await self._cluster.restore_crd(step.document.value)
-        elif not (update and updates.is_created(update.document)):
+        elif not (update and updates.is_created(update.document, step.document)):
             manifest = without_metadata(step.document.value, "uid", "managedFields")
             result = await self.apply(step, manifest, self._earlier_deployer(update or step), store=True)
             if result.message:
                 return result
-            await self._cluster.restore_stored_versions(manifest)
+            old = self._before_apply(update or step, step.document.value) if step.document.is_exported else manifest
+            await self._cluster.restore_history(old)
         return None
 
     async def _store_previous(self, step: Step, previous: JsonObject) -> str:
@@ -149,10 +186,15 @@ class Sender:
             if result.accepted or resource.info.typed:
                 return result.message
         try:
-            await self._cluster.restore(resource, old)
+            await self._cluster.restore(resource, self._before_apply(step, old))
         except ObjectDecodeError as error:
             return str(error)
         return ""
+
+    def _before_apply(self, step: Step, old: JsonObject) -> JsonObject:
+        """Return the old version of a step's object with the managedFields that its update would find."""
+        is_helm_apply = self._release_of(step) and self.delivery_of(step).method is Method.SERVER_SIDE
+        return releases.with_applied_fields(old) if is_helm_apply else old
 
     def _allows_expansion(self, claim: JsonObject) -> bool:
         """Return whether a claim's StorageClass lets it grow. A class that is not in the input is assumed to."""

@@ -20,6 +20,9 @@ class Settings:
     kube: KubeVersion = DEFAULT
     validation: FieldValidation = FieldValidation.STRICT
     deployer: DeployClient = DEFAULT_DEPLOYER
+    is_field_manager_given: bool = False
+    """Whether the user has named the field manager of ``deployer``. Otherwise that of a chart is Helm."""
+    helm_option: tuple[str, ...] = ()
     ignore_kinds: tuple[str, ...] = ()
     jobs: int = 1
     keep_objects: bool = True

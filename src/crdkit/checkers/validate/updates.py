@@ -17,6 +17,7 @@ from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at, value_at
 from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.validate.plan import Step
@@ -61,13 +62,18 @@ def is_hook(document: Document) -> bool:
     return any(settings(document, name) for name in _HOOKS)
 
 
-def is_created(document: Document) -> bool:
+def is_created(document: Document, old: Document) -> bool:
     """Return whether a deploy tool never updates an object that exists, but recreates it or leaves it alone.
 
     Helm and Argo CD recreate a hook, unless its delete policy removes it only after a failure. Even then, a hook that
     runs only on installation or in tests is not updated. Other objects need a setting in `_NOT_UPDATED`, or are kept as
     they are by Helm (`Document.is_create_only`).
+
+    If the ``old`` object shows that a cluster still has an upgrade hook of a chart, only the delete policy counts.
     """
+    is_upgrade_hook = document.origin.tool is Tool.HELM and hooks.events(document) & {"pre-upgrade", "post-upgrade"}
+    if is_upgrade_hook and old.is_exported:
+        return hooks.is_recreated(document) or document.is_create_only
     for hook in _HOOKS:
         if events := settings(document, hook):
             policies = settings(document, f"{hook}-delete-policy")
@@ -105,7 +111,7 @@ def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[St
     """
     best = max(reversed(candidates), key=lambda old: _likeness(step, old), default=None)
     new = step.document
-    if best is None or is_created(new) or _is_gone(best.document):
+    if best is None or is_created(new, best.document) or _is_gone(best.document):
         return None
     old = best.document
     # A difference may be due to a placeholder, or to a value that was unknown in the old version and is known now.

@@ -47,14 +47,11 @@ from crdkit.cli import inputs, options, reporting
     type=click.Choice([method.value for method in Method]),
     default=DEFAULT_DEPLOYER.method.value,
     show_default=True,
-    help="How you apply the manifests: with kubectl create, client-side apply or server-side apply.",
+    help="How you apply the manifests: with kubectl create, client-side apply or server-side apply. By default, a"
+    " chart is applied as your Helm does.",
 )
 @click.option(
-    "--field-manager",
-    metavar="NAME",
-    default=DEFAULT_DEPLOYER.field_manager,
-    show_default=True,
-    help="Name of the field manager.",
+    "--field-manager", metavar="NAME", help="Name of the field manager.  [default: helm for a chart, or else kubectl]"
 )
 @click.option("--force-conflicts/--no-force-conflicts", help="Let server-side apply take fields from other managers.")
 @click.option(
@@ -83,9 +80,14 @@ def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting
     """
     if not values["paths"]:
         raise NoInput("no files given")
+    field_manager = values.pop("field_manager")
     settings = Settings(
         validation=FieldValidation[values.pop("field_validation").upper()],
-        deployer=DeployClient(Method(values.pop("method")), values.pop("field_manager"), values.pop("force_conflicts")),
+        deployer=DeployClient(
+            Method(values.pop("method")), field_manager or DEFAULT_DEPLOYER.field_manager, values.pop("force_conflicts")
+        ),
+        is_field_manager_given=bool(field_manager),
+        helm_option=values["reading"].helm_option,
         ignore_kinds=values.pop("ignore_kind"),
         jobs=values["reading"].jobs,
         keep_objects=False,

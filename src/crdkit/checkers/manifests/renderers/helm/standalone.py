@@ -229,7 +229,7 @@ def _read(tree: Tree, chart: Chart, paths: Sequence[Path]) -> list[Document]:
     values = []
     for path in paths:
         if tree.options.trusts_helm_values and files.is_pipe(path):
-            values += releases.parse_values(_named_file(tree, str(path)), str(path), 1)
+            values += _parse_values(_named_file(tree, str(path)), str(path))
             continue
         files.Checkout.around(path).check(path)
         if not (tree.options.trusts_helm_values or chart.checkout.contains(path)):

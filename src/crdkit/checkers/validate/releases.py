@@ -1,0 +1,152 @@
+"""Finds the Helm release that a chart would install or upgrade in a cluster.
+
+What Helm sends depends on the state of the release, and not only on the chart. Helm records each revision in a Secret,
+with its manifests and its apply method. Helm 4 keeps that method, so it upgrades a release of Helm 3 client-side. A
+client-side upgrade computes its patches from the recorded manifests. An object that is not among them must have the
+release's ownership metadata, if it exists. See https://helm.sh/docs/topics/advanced/#storage-backends.
+"""
+
+from __future__ import annotations
+
+import base64
+import re
+import zlib
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import METADATA
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
+from crdkit.apiserver.managedfields.fieldpath import sets
+from crdkit.apiserver.managedfields.fieldpath.elements import InvalidElement
+from crdkit.checkers.dry_run.result import ValidationError, error_at
+from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, object_key
+from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
+from crdkit.checkers.manifests.renderers.helm.installed_crds import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
+
+FIELD_MANAGER: Final = "helm"
+DEFAULT_NAME: Final = "release-name"
+"""The name with which ``helm template`` renders a chart, unless it is given one."""
+_NAME_FLAG: Final = re.compile(r"(?<!\S)--name-template[= ]([\w.-]+)(?!\S)")
+
+
+class ReleaseKey(NamedTuple):
+    """The namespace and the name of a release."""
+
+    namespace: str
+    name: str
+
+
+@record
+class Release:
+    """A release in a cluster, which may not be installed yet."""
+
+    key: ReleaseKey
+    manifests: Sequence[JsonObject] | None
+    """The manifests that Helm has recorded, or None if there is no record or it cannot be read."""
+    is_client_side: bool
+    """Whether Helm has applied the release client-side so far."""
+    takes_ownership: bool
+
+    def recorded(self, live: JsonObject) -> JsonObject | None:
+        """Return the manifest from which Helm has last written an object, or None if the record has none."""
+        key = object_key(live)
+        for manifest in self.manifests or ():
+            namespace = string_at(manifest, "metadata", "namespace") or self.key.namespace
+            is_in_namespace = string_at(live, "metadata", "namespace") in ("", namespace)
+            if is_in_namespace and object_key(manifest)._replace(namespace=key.namespace) == key:
+                return manifest
+        return None
+
+    def with_ownership(self, manifest: JsonObject) -> JsonObject:
+        """Return a manifest with the label and the annotations that Helm adds."""
+        metadata = dict(mapping_at(manifest, "metadata"))
+        annotations = {RELEASE_NAME: self.key.name, RELEASE_NAMESPACE: self.key.namespace}
+        for field, added in (("labels", {MANAGED_BY: "Helm"}), ("annotations", annotations)):
+            if isinstance(metadata.get(field), dict | None):  # The server reports any other value.
+                metadata[field] = mapping_at(metadata, field) | added
+        return manifest | {"metadata": metadata}
+
+    def ownership_error(self, live: JsonObject) -> ValidationError | None:
+        """Return the error with which Helm rejects an existing object that is not the release's, or else None."""
+        other = key_of(live)
+        is_labeled = string_at(live, "metadata", "labels", MANAGED_BY) == "Helm"
+        if self.takes_ownership or (is_labeled and other == self.key) or self.recorded(live):
+            return None
+        problem = "lacks Helm's ownership metadata"
+        if other and other != self.key:
+            problem = f"belongs to the release {other.name} in the namespace {other.namespace}"
+        advice = "use --helm-option=--take-ownership, or --field-manager if another tool applies the chart"
+        return error_at(METADATA / "name", f"the object exists and {problem} ({advice})", "AlreadyExists")
+
+
+def key_of(live: JsonObject) -> ReleaseKey | None:
+    """Return the release that the annotations of an object name, or None if they name none."""
+    annotations = mapping_at(live, "metadata", "annotations")
+    key = ReleaseKey(string_at(annotations, RELEASE_NAMESPACE), string_at(annotations, RELEASE_NAME))
+    return key if all(key) else None
+
+
+def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option: Sequence[str]) -> Release:
+    """Return the release of a chart, given the ``live`` versions of its objects and all ``exported`` objects.
+
+    It is the one to which most of the live objects belong, among those with the name and namespace in ``helm_option``.
+    """
+    namespace = namespace_in(helm_option)
+    name = next(reversed(_NAME_FLAG.findall(" ".join(helm_option))), "")
+    counts = Counter(
+        key for key in map(key_of, live) if key and namespace in ("", key.namespace) and name in ("", key.name)
+    )
+    new_key = ReleaseKey(namespace or DEFAULT_NAMESPACE, name or DEFAULT_NAME)
+    key = max(counts, key=counts.__getitem__, default=new_key)
+    takes_ownership = not {"--take-ownership", "--take-ownership=true"}.isdisjoint(helm_option)
+    if revision := _current_revision(key, exported):
+        parsed = documents.parse(string_at(revision, "manifest").encode(), "")
+        manifests = [document.value for document in documents.objects(parsed)]
+        return Release(key, manifests, revision.get("apply_method") != "ssa", takes_ownership)
+    entries = [entry for obj in live if key_of(obj) == key for entry in _entries_of_helm(obj)]
+    return Release(key, None, any(entry.get("operation") == "Update" for entry in entries), takes_ownership)
+
+
+def _current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonObject | None:
+    """Return the record of a release's deployed revision, or else of its last failed one. None if it is unreadable."""
+    secrets = {}
+    for obj in exported:
+        labels = mapping_at(obj, "metadata", "labels")
+        is_record = obj.get("type") == "helm.sh/release.v1" and labels.get("status") in ("deployed", "failed")
+        if is_record and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
+            secrets[labels["status"] == "deployed", string_at(labels, "version").zfill(20)] = obj
+    if not secrets:
+        return None
+    try:
+        compressed = base64.b64decode(base64.b64decode(string_at(secrets[max(secrets)], "data", "release")))
+        decompressor = zlib.decompressobj(16 + zlib.MAX_WBITS)  # The 16 selects the gzip format.
+        return mapping_at(json.decode(decompressor.decompress(compressed, documents.MAX_BYTES)))
+    except (ValueError, zlib.error):
+        return None
+
+
+def _entries_of_helm(live: JsonObject) -> list[JsonObject]:
+    entries = items_at(live, "metadata", "managedFields")
+    return [entry for entry in entries if string_at(entry, "manager") == FIELD_MANAGER]
+
+
+def with_applied_fields(live: JsonObject) -> JsonObject:
+    """Return an object with one Apply entry for Helm in its managedFields, in place of those of client-side updates.
+
+    Helm writes this before it changes to server-side apply, which would otherwise conflict with Helm's own updates.
+    """
+    own = _entries_of_helm(live)
+    if not own:
+        return live
+    try:
+        fields = sets.union_all([sets.decode(entry.get("fieldsV1")) for entry in own])
+    except InvalidElement:  # The server ignores such managedFields.
+        return live
+    entries = [entry for entry in live["metadata"]["managedFields"] if entry not in own]
+    entries.append(own[0] | {"operation": "Apply", "fieldsV1": fields})
+    return live | {"metadata": live["metadata"] | {"managedFields": entries}}

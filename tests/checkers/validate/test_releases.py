@@ -1,0 +1,262 @@
+"""``validate --against cluster:`` agrees with Helm 3 and 4 on the install or upgrade of a chart."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+
+from crdkit.checkers.validate import releases
+from crdkit.testing import Server
+from tests.support.checkers.crontabs import crontab, make_crd, schema, version
+from tests.support.checkers.manifests import policy
+from tests.support.checkers.repository import config_map, deployment, namespace, obj, stream, write
+from tests.support.checkers.sandbox import each_helm
+from tests.support.cli.commands import crdkit, validate
+from tests.support.programs import HELM_3, HELM_4, needs_kubectl
+
+__all__ = ["each_helm"]
+pytestmark = [pytest.mark.slow, needs_kubectl]
+
+Manifest = dict[str, Any]
+SCALE = "scale deployment a --replicas=2"
+RULES = [{"rule": "self.size >= oldSelf.size"}, {"rule": "!has(oldSelf.zone) || has(self.zone)"}]
+SPEC = {
+    "type": "object",
+    "properties": {"size": {"type": "integer"}, "zone": {"type": "string"}},
+    "x-kubernetes-validations": RULES,
+}
+CRD = make_crd(version(openapi={"type": "object", "properties": {"spec": SPEC}}))
+OTHER_CRD = json.loads(json.dumps(make_crd(version(openapi=schema(description="a")))).replace("example.com", "b.com"))
+NEW_DESCRIPTION = '[{"op":"add","path":"/spec/versions/0/schema/openAPIV3Schema/description","value":"b"}]'
+FROM_FIELD = deployment(env=[{"name": "A", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}])
+REPEATED_KEY = deployment(env=[{"name": "A", "value": "1"}, {"name": "A", "value": "2"}])
+NEEDS_LABEL = policy({"expression": "has(object.metadata.labels)"})
+
+
+def sized(size: int, **spec: str) -> Manifest:
+    return crontab() | {"metadata": {"name": "a"}, "spec": {"size": size, **spec}}
+
+
+def operator_sets(**spec: object) -> str:
+    return "patch crontab a --type=merge --field-manager=operator -p " + json.dumps({"spec": spec}).replace(" ", "")
+
+
+def with_spec(workload: Manifest, **spec: Any) -> Manifest:
+    return workload | {"spec": workload["spec"] | spec}
+
+
+def with_version_label() -> Manifest:
+    labels = {"app": "a", "version": "1"}
+    template = deployment()["spec"]["template"] | {"metadata": {"labels": labels}}
+    return with_spec(deployment(), selector={"matchLabels": labels}, template=template)
+
+
+def owned_by(release: str, **data: str) -> Manifest:
+    annotations = {"meta.helm.sh/release-name": release, "meta.helm.sh/release-namespace": "default"}
+    metadata = {"labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": annotations}
+    return obj("ConfigMap", "a", metadata=metadata, data=data)
+
+
+def hook(delete_policy: str) -> Manifest:
+    annotations = {"helm.sh/hook": "pre-install,pre-upgrade", "helm.sh/hook-delete-policy": delete_policy}
+    return obj("ConfigMap", "a", metadata={"annotations": annotations})
+
+
+class Case(NamedTuple):
+    """A release of the ``old`` chart, if any, the ``changes`` that kubectl then makes, and the ``new`` chart."""
+
+    old: Sequence[Manifest]
+    changes: Sequence[str | Manifest]
+    new: Sequence[Manifest]
+    client_side_error: str = ""
+    server_side_error: str = ""
+
+
+CASES = {
+    "new-image": Case([deployment()], [], [deployment(image="b")]),
+    "scale": Case([deployment()], [SCALE], [deployment()], "", "conflict"),
+    "scale-that-the-chart-follows": Case([deployment()], [SCALE], [deployment(2)]),
+    "edit": Case([FROM_FIELD], ["set env deployment/a A=b"], [FROM_FIELD], "valueFrom", "valueFrom"),
+    "edit-of-a-namespace": Case(
+        [namespace("baseline")],
+        ["label --overwrite namespace shop pod-security.kubernetes.io/enforce=restricted"],
+        [namespace("baseline")],
+        server_side_error="conflict",
+    ),
+    "edit-of-a-crd": Case(
+        [OTHER_CRD],
+        [f"patch crd crontabs.b.com --type=json -p {NEW_DESCRIPTION}"],
+        [OTHER_CRD],
+        server_side_error="conflict",
+    ),
+    "shorter-selector": Case([with_version_label()], [], [deployment()], "immutable", "immutable"),
+    "stale-default": Case(
+        [deployment()], [], [with_spec(deployment(), strategy={"type": "Recreate"})], "", "rollingUpdate"
+    ),
+    "new-object": Case([config_map("a")], [], [config_map("a"), REPEATED_KEY], "", "duplicate"),
+    "default-of-an-operator": Case([sized(1)], [operator_sets(zone="a")], [sized(2)]),
+    "change-by-an-operator": Case([sized(1)], [operator_sets(size=5)], [sized(1)], "", "conflict"),
+    "change-by-both": Case([sized(1)], [operator_sets(size=5)], [sized(2)], "oldSelf.size", "conflict"),
+    "removed-field": Case([sized(1, zone="a")], [], [sized(1)], "oldSelf.zone", "oldSelf.zone"),
+    "install-over-an-object": Case([], [config_map("a", a="1")], [config_map("a")], "ownership", "ownership"),
+    "install-over-a-release": Case([], [owned_by("other")], [config_map("a")], "ownership", "ownership"),
+    "upgrade-over-an-object": Case(
+        [config_map("b")], [config_map("a")], [config_map("a"), config_map("b")], "ownership", "ownership"
+    ),
+    "adoption": Case([], [owned_by("web", a="1")], [config_map("a", a="2")], "", "conflict"),
+    "removed-ownership": Case(
+        [config_map("a")], ["label configmap a app.kubernetes.io/managed-by-"], [config_map("a")]
+    ),
+    "policy-for-helms-label": Case([], NEEDS_LABEL, [deployment()]),
+    "recreated-hook": Case([hook("before-hook-creation")], [], [hook("before-hook-creation")]),
+    "remaining-hook": Case(
+        [config_map("b")], [config_map("a", a="1")], [config_map("b"), hook("hook-succeeded")], "exists"
+    ),
+}
+
+
+@pytest.fixture(autouse=True)
+def cluster(apiserver: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KUBECONFIG", str(apiserver.kubeconfig))
+    apiserver.apply(CRD)
+
+
+def kubectl(command: str, manifest: Manifest | None = None) -> str:
+    arguments = ["kubectl", *command.split()]
+    return subprocess.run(arguments, input=json.dumps(manifest), check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def deploy(helm: Path, *flags: str) -> subprocess.CompletedProcess[str]:
+    command = [str(helm), "upgrade", "--install", "web", "chart", *flags]
+    return subprocess.run(command, check=False, capture_output=True, text=True)
+
+
+def write_chart(manifests: Sequence[Manifest]) -> None:
+    write({"chart/Chart.yaml": {"apiVersion": "v2", "name": "a", "version": "1.0.0"}})
+    write({"chart/templates/a.yaml": stream(*manifests)})
+
+
+def prepare(case: Case, helm: Path, *flags: str) -> None:
+    """Install the old chart, make the changes, and write the new chart."""
+    if case.old:
+        write_chart(case.old)
+        deploy(helm, *flags).check_returncode()
+    for change in case.changes:
+        if isinstance(change, str):
+            kubectl(change)
+        else:
+            kubectl("create -f -", change)
+    write_chart(case.new)
+
+
+def assert_agreement(helm: Path, error: str, options: Sequence[str] = (), flags: Sequence[str] = ()) -> None:
+    """Assert that both crdkit and Helm fail with ``error``, or that both succeed if it is empty."""
+    result = crdkit("validate", "chart", "--against=cluster:", "--fail-on=unchecked", *options)
+    deployed = deploy(helm, *flags)
+    assert (deployed.returncode, error in deployed.stderr) == (int(bool(error)), True), deployed.stderr
+    assert (result.exit_code, error in result.stdout) == (int(bool(error)), True), result.output
+
+
+def is_helm_4(helm: Path) -> bool:
+    return subprocess.check_output([helm, "version", "--short"]).startswith(b"v4")
+
+
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_verdict_is_that_of_helm(each_helm: Path, case: Case) -> None:
+    prepare(case, each_helm)
+    error = case.server_side_error if is_helm_4(each_helm) else case.client_side_error
+    assert_agreement(each_helm, error, ["--helm-option=--name-template=web"])
+
+
+@pytest.mark.parametrize("installer", [HELM_3])
+@pytest.mark.parametrize("each_helm", [HELM_4], indirect=True)
+class TestReleaseOfHelm3:
+    @pytest.mark.parametrize("name", ["scale", "stale-default", "new-object", "removed-field", "remaining-hook"])
+    def test_helm_4_upgrades_it_client_side(self, installer: Path, each_helm: Path, name: str) -> None:
+        prepare(CASES[name], installer)
+        assert_agreement(each_helm, CASES[name].client_side_error)
+
+    @pytest.mark.parametrize("name", ["new-image", "scale", "edit-of-a-namespace"])
+    def test_helm_4_can_change_to_server_side_apply(self, installer: Path, each_helm: Path, name: str) -> None:
+        prepare(CASES[name], installer)
+        assert_agreement(each_helm, CASES[name].server_side_error, ["--method=server-side"], ["--server-side=true"])
+
+    def test_managed_fields_show_the_method_without_the_record(
+        self, installer: Path, each_helm: Path, apiserver: Server
+    ) -> None:
+        prepare(CASES["scale"], installer)
+        apiserver.faults.fail(403, verb="list", kind="Secret")
+        report = validate("chart", "--against=cluster:")
+        assert report["errors"] == []
+        assert "the Secret in which Helm records" in report["reasons"]["chart/templates/a.yaml"]
+
+
+@pytest.mark.parametrize("each_helm", [HELM_4], indirect=True)
+class TestOptionsOfHelm4:
+    def test_conflicts_can_be_forced(self, each_helm: Path) -> None:
+        prepare(CASES["scale"], each_helm)
+        assert_agreement(each_helm, "", ["--force-conflicts"], ["--force-conflicts"])
+
+    def test_server_side_apply_does_not_conflict_with_helm(self, each_helm: Path) -> None:
+        prepare(CASES["new-image"], each_helm)
+        assert_agreement(each_helm, "", ["--method=server-side"], ["--server-side=true"])
+
+    def test_another_field_manager_conflicts_with_helm(self, each_helm: Path) -> None:
+        prepare(CASES["new-image"], each_helm)
+        result = crdkit("validate", "chart", "--against=cluster:", "--method=server-side", "--field-manager=kubectl")
+        assert 'conflict with "helm"' in result.stdout
+
+    def test_export_needs_managed_fields(self, each_helm: Path) -> None:
+        prepare(CASES["scale"], each_helm)
+        write({"with.json": kubectl("get deployments -o json --show-managed-fields")})
+        write({"without.json": kubectl("get deployments -o json")})
+        assert "conflict" in crdkit("validate", "chart", "--against=with.json").stdout
+        assert "managedFields" in validate("chart", "--against=without.json")["reasons"]["chart/templates/a.yaml"]
+
+
+def test_export_can_have_the_record_of_the_release(each_helm: Path) -> None:
+    prepare(CASES["shorter-selector"], each_helm)
+    write({"live.json": kubectl("get deployments,secrets -o json --show-managed-fields")})
+    assert "immutable" in crdkit("validate", "chart", "--against=live.json").stdout
+
+
+def test_ownership_can_be_taken(each_helm: Path) -> None:
+    prepare(CASES["install-over-an-object"], each_helm)
+    assert_agreement(each_helm, "", ["--helm-option=--take-ownership"], ["--take-ownership"])
+
+
+@pytest.mark.parametrize("option", ["--method=client-side", "--field-manager=argocd-controller"])
+def test_ownership_does_not_matter_to_other_tools(each_helm: Path, option: str) -> None:
+    prepare(CASES["install-over-an-object"], each_helm)
+    assert validate("chart", "--against=cluster:", option)["findings"] == []
+
+
+def test_missing_release_name_gets_a_hint(each_helm: Path) -> None:
+    write_chart([config_map("{{ .Release.Name }}-a")])
+    assert "--name-template" in validate("chart", "--against=cluster:")["hints"][0]
+    assert "hints" not in validate("chart", "--against=cluster:", "--helm-option=--name-template=web")
+
+
+@pytest.mark.parametrize(
+    ("helm_option", "expected"),
+    [
+        ([], ("default", "b")),
+        (["--name-template", "a"], ("default", "a")),
+        (["--name-template={{ .X }}"], ("default", "b")),
+        (["--namespace=shop"], ("shop", "release-name")),
+    ],
+)
+def test_release_is_that_of_most_objects(helm_option: list[str], expected: tuple[str, str]) -> None:
+    assert releases.find([owned_by("a"), owned_by("b"), owned_by("b")], [], helm_option).key == expected
+
+
+@pytest.mark.parametrize("text", ["", "a", "WVE9PQ=="])
+def test_malformed_record_counts_as_missing(text: str) -> None:
+    metadata = {"namespace": "default", "labels": {"name": "a", "status": "deployed"}}
+    secret = obj("Secret", "a", metadata=metadata, type="helm.sh/release.v1", data={"release": text})
+    assert releases.find([owned_by("a")], [secret], []).manifests is None
