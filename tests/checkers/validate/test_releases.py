@@ -113,6 +113,9 @@ CASES = {
         [config_map("a")], ["label configmap a app.kubernetes.io/managed-by-"], [config_map("a")]
     ),
     "policy-for-helms-label": Case([], NEEDS_LABEL, [deployment()]),
+    "policy-for-an-unchanged-object": Case(
+        [deployment()], policy({"expression": "false", "message": "denied"}), [deployment()], "", "denied"
+    ),
     "recreated-hook": Case([hook("before-hook-creation")], [], [hook("before-hook-creation")]),
     "remaining-hook": Case(
         [config_map("b")], [config_map("a", a="1")], [config_map("b"), hook("hook-succeeded")], "exists"
@@ -223,6 +226,14 @@ def test_export_can_have_the_record_of_the_release(each_helm: Path) -> None:
     prepare(CASES["shorter-selector"], each_helm)
     write({"live.json": kubectl("get deployments,secrets -o json --show-managed-fields")})
     assert "immutable" in crdkit("validate", "chart", "--against=live.json").stdout
+
+
+@pytest.mark.parametrize("is_installed", [False, True])
+def test_only_an_install_by_helm_4_applies_an_existing_crd(each_helm: Path, is_installed: bool) -> None:
+    prepare(Case([config_map("a")] if is_installed else [], [], [config_map("a")]), each_helm)
+    write({"chart/crds/a.yaml": make_crd()})
+    error = "conflict" if is_helm_4(each_helm) and not is_installed else ""
+    assert_agreement(each_helm, error, ["--helm-option=--name-template=web"])
 
 
 def test_ownership_can_be_taken(each_helm: Path) -> None:

@@ -54,6 +54,7 @@ from crdkit.options.values import DEFAULT_OPTIONS
 _ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))
 _OPTIONS: Final[Options] = DEFAULT_OPTIONS | {"service_cluster_ip_range": "0.0.0.0/0,::/0"}
 """Service networks differ between clusters, so every address of both families is allowed."""
+_GENERATED: Final = ("uid", "resourceVersion", "creationTimestamp", "managedFields")
 _WITHOUT_RULES: Final = ("ServiceAccount",)
 """The kinds of which Kubernetes itself validates only the types and metadata."""
 
@@ -177,6 +178,10 @@ class TargetCluster:
         entry = self._stored(resource, manifest)
         try:
             request = await self._request(resource, manifest, deployer, dry_run=dry_run)
+            if entry and deployer.patches_from and resource.info.typed:
+                live = await resource.main.read(entry)
+                if json.decode(request.body) == live:  # Helm does not send an empty patch.
+                    return ValidationResult(200, without_metadata(live, *_GENERATED))
         except StatusError as error:  # Reading the stored object may need a conversion webhook.
             return ValidationResult(error.code, None, status_errors(error), message=str(error))
         await self.ensure_namespace(request.namespace)
@@ -194,7 +199,7 @@ class TargetCluster:
         obj = json.decode(response.body if isinstance(response.body, bytes) else response.body.joined())
         if self.uses_conversion_webhook(resource) and resource.info.api_version != resource.info.stored_api_version:
             obj = _decoded(resource, manifest)  # Without the webhook, the storage version has pruned the response.
-        obj = without_metadata(obj, "uid", "resourceVersion", "creationTimestamp", "managedFields")
+        obj = without_metadata(obj, *_GENERATED)
         return ValidationResult(response.code, obj, [], request.warnings, unknown_field_paths(request.warnings))
 
     async def delete(self, resource: Resource, manifest: JsonObject, *, wait: bool = True) -> None:

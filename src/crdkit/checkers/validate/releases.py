@@ -23,7 +23,8 @@ from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.elements import InvalidElement
 from crdkit.checkers.dry_run.result import ValidationError, error_at
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests import documents, hooks
+from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, object_key
 from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
 from crdkit.checkers.manifests.renderers.helm.installed_crds import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
@@ -51,6 +52,8 @@ class Release:
     is_client_side: bool
     """Whether Helm has applied the release client-side so far."""
     takes_ownership: bool
+    is_new: bool = False
+    """Whether this is known to be an install: the release's name is given, and no object belongs to it."""
 
     def recorded(self, live: JsonObject) -> JsonObject | None:
         """Return the manifest from which Helm has last written an object, or None if the record has none."""
@@ -84,6 +87,11 @@ class Release:
         return error_at(METADATA / "name", f"the object exists and {problem} ({advice})", "AlreadyExists")
 
 
+def is_member(document: Document) -> bool:
+    """Return whether an object of a chart belongs to its release, unlike a hook or a file in ``crds``."""
+    return not (hooks.events(document) or document.is_in_crds_directory)
+
+
 def key_of(live: JsonObject) -> ReleaseKey | None:
     """Return the release that the annotations of an object name, or None if they name none."""
     annotations = mapping_at(live, "metadata", "annotations")
@@ -109,7 +117,8 @@ def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option
         manifests = [document.value for document in documents.objects(parsed)]
         return Release(key, manifests, revision.get("apply_method") != "ssa", takes_ownership)
     entries = [entry for obj in live if key_of(obj) == key for entry in _entries_of_helm(obj)]
-    return Release(key, None, any(entry.get("operation") == "Update" for entry in entries), takes_ownership)
+    is_client_side = any(entry.get("operation") == "Update" for entry in entries)
+    return Release(key, None, is_client_side, takes_ownership, is_new=bool(name) and not counts)
 
 
 def _current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonObject | None:

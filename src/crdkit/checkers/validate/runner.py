@@ -101,7 +101,7 @@ class Runner:
             report.skip(step.subject, cause)
             return
         old = self._sender.old_version(step)
-        if old and step.document.is_create_only and step.role is Role.CHECKED and step.is_context:
+        if old and step.role is Role.CHECKED and step.is_context and self._sender.keeps_old_version(step):
             await self._check_create_only(step, old, report)
             return
         prepared = await self._prepared(step)

@@ -18,7 +18,6 @@ from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
-from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind
 from crdkit.checkers.report.findings import Subject
@@ -68,6 +67,12 @@ class Sender:
             return delivery.in_release(step.document, old, release, self._settings.deployer)
         return self._settings.deployer if is_live else delivery.of(step.document, self._settings.deployer)
 
+    def keeps_old_version(self, step: Step) -> bool:
+        """Return whether a step leaves an existing object as it is. An install by Helm 4 applies even ``crds``."""
+        release = self._release_of(step)
+        is_applied = release and release.is_new and self.delivery_of(step).method is Method.SERVER_SIDE
+        return step.document.is_create_only and not (is_applied and step.document.is_in_crds_directory)
+
     def _release_of(self, step: Step) -> Release | None:
         """Return the release of a step, or None unless Helm sends it and ``--against`` has the state of a cluster."""
         exported = self._plan.exported
@@ -103,7 +108,7 @@ class Sender:
     async def _deliver(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
         """Send a manifest as its deploy tool would, and add the error that Helm itself would raise."""
         release = self._release_of(step)
-        if release is None or hooks.events(step.document) or step.document.is_in_crds_directory:
+        if release is None or not releases.is_member(step.document):
             return await self._send(step, manifest, store=store)
         result = await self._send(step, release.with_ownership(manifest), store=store)
         live = self._plan.exported.get(step.key)
@@ -193,8 +198,9 @@ class Sender:
 
     def _before_apply(self, step: Step, old: JsonObject) -> JsonObject:
         """Return the old version of a step's object with the managedFields that its update would find."""
-        is_helm_apply = self._release_of(step) and self.delivery_of(step).method is Method.SERVER_SIDE
-        return releases.with_applied_fields(old) if is_helm_apply else old
+        is_in_release = self._release_of(step) and releases.is_member(step.document)
+        is_server_side = self.delivery_of(step).method is Method.SERVER_SIDE
+        return releases.with_applied_fields(old) if is_in_release and is_server_side else old
 
     def _allows_expansion(self, claim: JsonObject) -> bool:
         """Return whether a claim's StorageClass lets it grow. A class that is not in the input is assumed to."""
