@@ -108,8 +108,10 @@ def test_an_upgrade_has_the_objects_of_the_old_release(old: list[Manifest], even
 
 
 def test_a_chart_that_argo_cd_may_deploy_gets_a_warning() -> None:
-    write(chart("c", CONFIG_MAP) | chart("d", *FAILING["later name"]) | {"a.yaml": application()})
+    write(chart("d", *FAILING["later name"]) | {"a.yaml": application(path="charts/d")})
     assert severities() == ["warning"]
+    write({"a.yaml": application(path="other")})
+    assert severities() == ["error"]
 
 
 @pytest.mark.parametrize(
@@ -127,5 +129,5 @@ def test_a_workload_cannot_use_a_deleted_hook(workload: Manifest) -> None:
     assert severities() == []
     write(chart("d", hook(ACCOUNT, policy="hook-succeeded"), workload))
     assert severities() == ["error"]
-    write(chart("c", CONFIG_MAP) | {"a.yaml": application()})
+    write({"a.yaml": application(path="d")})
     assert severities() == ["warning"]

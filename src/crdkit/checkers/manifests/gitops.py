@@ -8,6 +8,7 @@ once Flux or Argo CD has added values or patches, so an error in that file may b
 from __future__ import annotations
 
 import re
+from pathlib import PurePosixPath
 from typing import Final
 
 from crdkit.apimachinery.meta import paths
@@ -17,13 +18,27 @@ from crdkit.checkers.manifests.identity import GroupKind, group_kind
 KUSTOMIZATION: Final = GroupKind("kustomize.toolkit.fluxcd.io", "Kustomization")
 HELM_RELEASE: Final = GroupKind("helm.toolkit.fluxcd.io", "HelmRelease")
 APPLICATION: Final = GroupKind("argoproj.io", "Application")
-KINDS: Final = (KUSTOMIZATION, HELM_RELEASE, APPLICATION, GroupKind("argoproj.io", "ApplicationSet"))
+_APPLICATION_SET: Final = GroupKind("argoproj.io", "ApplicationSet")
+KINDS: Final = (KUSTOMIZATION, HELM_RELEASE, APPLICATION, _APPLICATION_SET)
 _WORD: Final = re.compile(r"[A-Za-z]\w*+")
 
 
 def deploys_others(manifest: JsonObject) -> bool:
     """Return whether a manifest is a Flux Kustomization, a HelmRelease, an Application or an ApplicationSet."""
     return group_kind(manifest) in KINDS
+
+
+def may_install_chart(manifest: JsonObject, directory: str) -> bool:
+    """Return whether a Flux or Argo CD object may install the chart in a directory with this name.
+
+    It may if its ``chart`` or a ``path`` ends in that name or is ``.``. An ApplicationSet computes its paths.
+    """
+    if group_kind(manifest) == _APPLICATION_SET:
+        return True
+    if group_kind(manifest) not in (HELM_RELEASE, APPLICATION):
+        return False
+    named = [str(value) for path, value in paths.scalars(manifest) if path[-1] in ("chart", "path")]
+    return any(PurePosixPath(text).name in (directory, "") for text in named)
 
 
 def patch_words(manifest: JsonObject) -> list[set[str]]:

@@ -126,3 +126,25 @@ def test_a_failure_with_encrypted_values_is_unchecked(key: str, expected: str) -
     values = {key: "ENC[AES256_GCM,data:YQ==,type:int]", "sops": {}}
     write(chart() | {"c/values.schema.json": SCHEMA, "secrets.yaml": values})
     assert outcome("c", helm_values=("secrets.yaml",)).partition(":")[0] == expected
+
+
+@pytest.mark.parametrize(
+    ("schema", "template", "expected"),
+    [
+        ({"required": ["host"]}, SERVICE, "the chart needs values"),
+        ({"required": ["host"]}, TYPO, "error"),
+        ({"properties": {"port": {"maximum": 1}}}, SERVICE, "error"),
+        ({"required": ["host"], "additionalProperties": False}, SERVICE, "error"),
+        ({}, "# {{ .Values.name | lower }}", "the chart needs values"),
+        ({}, '{{ fail "set a host" }}' + TYPO, "the chart needs values"),
+    ],
+)
+def test_missing_values_explain_only_what_a_value_could_correct(schema: object, template: str, expected: str) -> None:
+    write(chart(template=template) | {"c/values.schema.json": schema, "c/values.yaml": "{port: 80, name: null}"})
+    assert outcome().startswith(expected)
+
+
+def test_a_missing_dependency_may_supply_what_the_schema_requires() -> None:
+    write(chart(dependencies=[{"name": "db", "repository": "https://example.com"}]))
+    write({"c/values.schema.json": {"required": ["db"], "properties": {"db": {}}}, "c/ci/a-values.yaml": "a: b"})
+    assert outcome().startswith("not downloaded: the dependency")

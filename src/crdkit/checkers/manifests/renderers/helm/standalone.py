@@ -40,14 +40,14 @@ _TEST_VALUES: Final = "ci/*-values.yaml"
 _OTHER_VALUES: Final = ("values[-._]*.y*ml", "*[-._]values.y*ml", "values/*.y*ml")
 
 
-@record
+@record(frozen=False)
 class FoundCharts:
     """The charts of the input that are not subcharts, and the files of the input that belong to them."""
 
     charts: list[Chart] = field(default_factory=list)
     files: set[Path] = field(default_factory=set)
-    with_releases: set[Chart] = field(default_factory=set)
-    """The charts that have a template for an Application, an ApplicationSet or a HelmRelease."""
+    renders_releases: bool = False
+    """Whether a template is for an Application, an ApplicationSet or a HelmRelease, which may install any chart."""
 
 
 @record(kw_only=True)
@@ -120,7 +120,7 @@ def _add_chart(tree: Tree, found: FoundCharts, chart: Chart) -> None:
         if path in tree.listing.found and (is_loaded or path == chart.file or not _is_deployable(tree, path)):
             found.files.add(path)
             if is_loaded and _RELEASE_KIND.search(tree.content(path)):
-                found.with_releases.add(chart)
+                found.renders_releases = True
         if is_loaded or path in found.files:
             tree.coverage.skip([path], _cause_if_unused(tree, chart, place))
 
@@ -147,9 +147,11 @@ def plan_charts(tree: Tree, found: FoundCharts, written: Sequence[Document]) -> 
     """
     installable = [chart for chart in found.charts if chart.metadata.get("type") != "library"]
     dependencies = _dependencies(found) if installable and tree.options.is_validation else set()  # It may download.
-    uses_gitops = bool(found.with_releases) or any(gitops.deploys_others(document.value) for document in written)
+    deployers = [document.value for document in written if gitops.deploys_others(document.value)]
     builds: list[Build] = []
     for chart in sorted(installable, key=lambda chart: chart.file):
+        name = chart.directory.name
+        uses_gitops = found.renders_releases or any(gitops.may_install_chart(other, name) for other in deployers)
         try:
             value_sets = _value_sets(tree, found, chart, is_dependency=chart in dependencies)
             builds += [_plan(tree, chart, value_set, uses_gitops=uses_gitops) for value_set in value_sets]
@@ -279,7 +281,7 @@ def _named_file(tree: Tree, name: str) -> bytes:
 def _plan(tree: Tree, chart: Chart, value_set: _ValueSet, *, uses_gitops: bool) -> Build:
     """Return the build of a chart with some value files, and with the flags of ``--helm-option``.
 
-    ``uses_gitops`` is whether the input has Flux or Argo CD objects, which may install the chart in place of Helm.
+    ``uses_gitops`` is whether a Flux or Argo CD object of the input may install the chart, with values of its own.
     """
     paths = value_set.paths
     directory = chart.directory
