@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 import click
 
@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from crdkit.console.run import Console
     from crdkit.console.watched_files import WatchedFiles
     from crdkit.simulation.components import SimulatedComponents
+    from crdkit.simulation.simulation import Simulation
 
 DEFAULT_PORT: Final = 6443
 _MAX_REPORTED: Final = 10
@@ -152,6 +153,12 @@ def _report_if_blocked(trace: Trace, report: Callable[[str], object], reported: 
     if entry.message not in reported and len(reported) < _MAX_REPORTED:
         reported.add(entry.message)
         report(escaping.terminal(trace.secrets.hide(f"warning: {entry.subject}: {entry.message}")))
+
+
+def simulation_of(settings: Settings) -> Simulation | None:
+    """Return the simulation of a server that `configured` has set up, or None if it simulates no cluster."""
+    components = cast("SimulatedComponents | None", settings.components)
+    return components.simulation if components else None
 
 
 def create_console(port: int | None, files: WatchedFiles | None = None) -> Console:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from functools import partial
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
@@ -17,17 +17,19 @@ from crdkit.apiserver.http.listener import Listener
 from crdkit.apiserver.run import Address, Server
 from crdkit.apiserver.settings import LOOPBACK
 from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, Input, NoInput, ScanResult
+from crdkit.checkers.manifests.documents import Document, NoInput
 from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report, Subject
-from crdkit.checkers.validate.applier import Applier
 from crdkit.console.gateway import Gateway
+from crdkit.console.installation import Installation
 from crdkit.console.site import Site
 from crdkit.console.viewer.viewer import Viewer
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.console.worker_pool import WorkerPool
 from crdkit.system import SYSTEM
+
+if TYPE_CHECKING:
+    from crdkit.simulation.simulation import Simulation
 
 _POLL_SECONDS: Final = 0.5
 
@@ -47,15 +49,18 @@ class Console:
         """The outcome of applying the manifests."""
 
     @asynccontextmanager
-    async def serve(self, server: Server, address: Address) -> AsyncIterator[None]:
+    async def serve(
+        self, server: Server, address: Address, simulation: Simulation | None = None
+    ) -> AsyncIterator[None]:
         """Apply the manifests to a started server, and serve its console for the duration of the context."""
-        applier = Applier(server.registry, FieldValidation.WARN, webhooks=False)
-        self.report, applied = await applier.apply(self._files.manifests.distinct() if self._files else ())
+        installation = Installation(server.registry, simulation)
+        await installation.update(self._files.inputs if self._files else ())
+        self.report = installation.report
         workers = WorkerPool()
-        gateway = Gateway(server.application.handle, server.registry, workers, _describe_problems(self.report, applied))
+        gateway = Gateway(server.application.handle, server.registry, workers, _describe_problems(installation))
         self._issue_code: Callable[[], str] = partial(gateway.sessions.issue_code, address.token)
         listener = self._listen(gateway)
-        reloading = self._files and asyncio.create_task(_reload(self._files, applier, gateway))
+        reloading = self._files and asyncio.create_task(_reload(self._files, installation, gateway))
         if reloading:  # An unexpected error is logged at once, instead of silently ending the reloads.
             reloading.add_done_callback(lambda task: task.cancelled() or task.result())
         try:
@@ -96,7 +101,7 @@ class Console:
         self._socket.close()
 
 
-async def _reload(files: WatchedFiles, applier: Applier, gateway: Gateway) -> None:
+async def _reload(files: WatchedFiles, installation: Installation, gateway: Gateway) -> None:
     """Apply the files whenever they change, and report the outcome on standard error and in the console."""
     while True:
         await asyncio.sleep(_POLL_SECONDS)
@@ -106,37 +111,37 @@ async def _reload(files: WatchedFiles, applier: Applier, gateway: Gateway) -> No
         except NoInput as error:
             sys.stderr.write(f"Cannot reload the files: {escaping.terminal(str(error))}\n")
             continue
-        report, applied = await applier.apply(files.manifests.distinct())
-        described = _describe_problems(report, applied)
+        await installation.update(files.inputs)
+        described = _describe_problems(installation)
         gateway.files_reloaded(described)
         lines = (
-            formats.render(report, formats.Output.TEXT),
+            formats.render(installation.report, formats.Output.TEXT),
             f"Reloaded the files: {formats.counted(len(described), 'problem')}.",
         )
         sys.stderr.write("".join(f"{line}\n" for line in lines if line))
 
 
-def _describe_problems(report: Report, inputs: Sequence[Input]) -> list[JsonObject]:
-    """Return the problems in a report on ``inputs`` as JSON, with one entry per affected object.
+def _describe_problems(installation: Installation) -> list[JsonObject]:
+    """Return the problems of an installation as JSON, with one entry per affected object.
 
     The entry for a CRD includes its source text, so that the user can fix it in the web console's editor.
     """
     by_subject: dict[Subject, list[JsonObject]] = {}
-    for finding in report.ordered():
+    for finding in installation.report.ordered():
         by_subject.setdefault(finding.subject, []).append(formats.finding_json(finding))
     return [
         {
             "file": subject.file,
             "object": subject.name,
             "findings": findings,
-            "crd": _crd_source(inputs[subject.number].document),
+            "crd": _crd_source(installation.documents.get(subject)),
         }
         for subject, findings in by_subject.items()
     ]
 
 
-def _crd_source(document: ScanResult) -> str | None:
-    if not isinstance(document, Document) or not is_crd(document.value):
+def _crd_source(document: Document | None) -> str | None:
+    if document is None or not is_crd(document.value):
         return None
     is_verbatim = not (document.list_path or document.origin.label)
     return (document.source.data if is_verbatim else yaml.encode(document.value)).decode(errors="replace")

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from crdkit.checkers.manifests import documents, files, loading
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.path_order import in_path_order
 from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 
@@ -32,6 +33,7 @@ class WatchedFiles:
     def _read(self, before: dict[str, tuple[int, int]], progress: Progress) -> None:
         self._seen = before
         self.manifests = loading.load(self._paths, self._options, progress)
+        self.inputs = in_path_order(self.manifests.inputs, self._paths)
         self._seen = _versions(self.manifests.used) | before  # A file that was saved meanwhile still counts as changed.
 
     def _snapshot(self) -> dict[str, tuple[int, int]]:

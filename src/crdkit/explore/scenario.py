@@ -27,8 +27,9 @@ from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.explore import alternatives
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
-from crdkit.testing.installation.supervised import WORKLOADS
+from crdkit.testing.installation.order import by_kind
 
+WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
 _KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore", "only"), list) | {
     "serviceAccount": str,
     "inCluster": bool,
@@ -389,11 +390,11 @@ def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Con
     title = f"{verb} {_describe(value)}"
     match verb:
         case "apply":
-            return Step(title, Apply(_in_namespace(_values(read(value, directory, reading)), namespace)))
+            return Step(title, Apply(_in_namespace(_read_objects(value, directory, reading), namespace)))
         case "delete" if isinstance(value, str) and value.count("/") == 1 and not (directory / value).exists():
             return Step(title, DeleteByName(*_kind_and_name(value), namespace))
         case "delete":
-            return Step(title, Delete(_in_namespace(_values(read(value, directory, reading)), namespace)))
+            return Step(title, Delete(_in_namespace(_read_objects(value, directory, reading), namespace)))
         case "patch":
             if not isinstance(entry.get("with"), dict | list):
                 raise ValueError("patch needs a merge patch or a JSON Patch in 'with'")  # noqa: TRY004 (bad input)
@@ -405,6 +406,11 @@ def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Con
             return Step(title, Advance(duration.parse(str(value)) / duration.SECOND))
     command = shlex.join(map(str, value)) if isinstance(value, list) else str(value)
     return Step(f"run {command}", Shell(f"cd {shlex.quote(str(directory.absolute()))} || exit\n{command}"))
+
+
+def _read_objects(value: Any, directory: Path, reading: ReadOptions) -> list[JsonObject]:
+    """Return the objects of a step in the order in which they are applied. They are deleted in the reverse order."""
+    return _values(by_kind(read(value, directory, reading), reading.kube))
 
 
 def _condition(kind: str, name: str, namespace: str, expression: str) -> Condition:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.manager import ControllerSet
@@ -48,10 +48,6 @@ if TYPE_CHECKING:
 
 SETTLE_SECONDS: Final = 30
 _MAX_PROBLEMS: Final = 10
-_EARLY_RESOURCES: Final = (
-    "the programs did not become ready without the objects that their webhooks may admit, such as custom resources, "
-    "so those were applied first. A webhook that was not yet working has not seen them"
-)
 _CONTROL_PLANE: Final = (
     deployments.DeploymentController,
     replica_sets.ReplicaSetController,
@@ -111,6 +107,8 @@ class Simulation:
         """The lines about what the objects of a checkpoint rely on, and is not simulated."""
         self._tolerated: set[str] = set()
         """The subjects of those problems, which are not waited for again."""
+        self.has_new_programs = False
+        """Whether programs or webhooks have been installed since `wait_until_ready` was last called."""
         self.running: SimulatedCluster | None = None
         self._advancing = asyncio.Lock()
 
@@ -125,6 +123,7 @@ class Simulation:
 
         With ``skip_delays``, probes do not wait for their initial delay. Raises `NotReady`.
         """
+        self.has_new_programs = False
         programs = self.cluster().programs
         problems = await programs.wait_until_ready(self._tolerated, skip_delays=skip_delays) if programs else []
         if any(problem.is_fatal for problem in problems):
@@ -139,35 +138,16 @@ class Simulation:
         programs = self.cluster().programs
         return programs is None or await programs.become_ready(seconds, skip_delays=skip_delays)
 
-    async def wait_after_early_resources(self) -> None:
-        """Wait again for programs that did not become ready without the custom resources, which now exist.
+    def webhook_configurations(self) -> list[JsonObject]:
+        """Return the mutating and validating webhook configurations in the cluster."""
+        informers = self.cluster().environment.informers
+        return [*informers[MUTATING_WEBHOOKS].all(), *informers[VALIDATING_WEBHOOKS].all()]
 
-        Raises `NotReady`.
-        """
-        await self.wait_until_ready()
-        self.setup_warnings[_EARLY_RESOURCES] = None
-
-    def follow_their_webhook(self, manifests: Sequence[Json], *, after_installed: bool = False) -> list[bool]:
-        """Return for each manifest whether it is a built-in object that an earlier one's webhook would admit.
-
-        With ``after_installed``, the webhook configurations in the cluster count as earlier manifests.
-        """
-        from crdkit.simulation.programs import ordering  # noqa: PLC0415 (start-up time)
-
-        assert self.programs is not None
-        environment = self.cluster().environment
-        installed = []
-        if after_installed:
-            installed = [
-                *environment.informers[MUTATING_WEBHOOKS].all(),
-                *environment.informers[VALIDATING_WEBHOOKS].all(),
-            ]
-        return ordering.follow_their_webhook(manifests, installed, self.programs, environment.registry.kube)
-
-    def starts_programs(self, objects: Sequence[JsonObject]) -> bool:
-        """Return whether some stored objects include a webhook configuration, or a pod or workload with a program."""
+    def note_new_programs(self, objects: Sequence[JsonObject]) -> None:
+        """Set `has_new_programs` if some stored objects include a webhook configuration or have a program."""
         programs = self.cluster().programs
-        return programs is not None and any("webhooks" in obj or programs.kubelet.has_program(obj) for obj in objects)
+        if programs and any("webhooks" in obj or programs.kubelet.has_program(obj) for obj in objects):
+            self.has_new_programs = True
 
     async def wait_for_webhooks(self) -> list[str]:
         """Wait only while programs that serve webhooks are starting. Describe each webhook that does not work."""

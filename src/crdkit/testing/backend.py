@@ -5,12 +5,13 @@ from __future__ import annotations
 import asyncio
 import threading
 from collections import deque
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, ParamSpec, TypeVar
+from queue import Empty, SimpleQueue
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, ParamSpec, TypeAlias, TypeVar
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError, failure
@@ -30,11 +31,13 @@ if TYPE_CHECKING:
 
 P = ParamSpec("P")
 T = TypeVar("T")
+CallBack: TypeAlias = Callable[[Callable[[], Any]], Awaitable[Any]]
 
 TIMEOUT_SECONDS: Final = 90.0
 """Longer than the server's own limit on a request, so that the server reports timeouts."""
 SHUTDOWN_SECONDS: Final = 0.2
 USER_AGENT: Final = b"crdkit-testing"
+_POLL_SECONDS: Final = 0.125
 
 
 class Response(NamedTuple):
@@ -48,6 +51,27 @@ class _Checkpoint(NamedTuple):
     snapshot: Snapshot
     webhook_routes: dict[str, Route]
     last_applied: dict[str, JsonObject]
+
+
+async def wait_for_programs(simulation: Simulation | None, *, skip_delays: bool = False) -> None:
+    """Wait until the programs in pods are ready, if there are any. Raises the `NotReady` of the testing API."""
+    if simulation is None:
+        return
+    from crdkit.simulation.simulation import NotReady as SimulationNotReady  # noqa: PLC0415 (off by default)
+
+    try:
+        await simulation.wait_until_ready(skip_delays=skip_delays)
+    except SimulationNotReady as error:
+        raise NotReady(str(error)) from None
+
+
+def _complete(future: Future[T], function: Callable[[], T]) -> None:
+    """Give a future the result or the exception of a function, unless it has been cancelled."""
+    if future.set_running_or_notify_cancel():
+        try:
+            future.set_result(function())
+        except Exception as error:  # noqa: BLE001 (raised where the future is awaited)
+            future.set_exception(error)
 
 
 class Backend:
@@ -65,8 +89,6 @@ class Backend:
         """The last failure in a function of the test that the server has called, until `raise_handler_error`."""
         self.last_applied: dict[str, JsonObject] = {}
         """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
-        self.has_new_programs = False
-        """Whether workloads or webhooks have been applied since the programs were last waited for."""
         self.in_flight: set[asyncio.Timeout] = set()
         router = partial(WebhookRouter, self.webhook_routes, self.trace, self.handler_errors.append)
         self.server = Server(replace(settings, trace=self.trace), filters=[self._track], wrap_caller=router)
@@ -89,10 +111,42 @@ class Backend:
 
     def run(self, coroutine: Coroutine[Any, Any, T], timeout: float | None = TIMEOUT_SECONDS) -> T:
         """Run a coroutine in the server's thread and return its result, or raise `TimeoutError` after some seconds."""
+        return self._submit(coroutine).result(timeout)
+
+    def run_with_callbacks(
+        self, work: Callable[[CallBack], Coroutine[Any, Any, T]], poll: Callable[[], object] = lambda: None
+    ) -> T:
+        """Run a coroutine in the server's thread, at the time of its simulation, and return its result.
+
+        ``work`` gets a function through which it calls blocking functions in this thread. While this thread has none to
+        call, it regularly calls ``poll``. An exception from that cancels the coroutine, as does Ctrl-C.
+        """
+        calls: SimpleQueue[Callable[[], object]] = SimpleQueue()
+
+        async def call_back(function: Callable[[], Any]) -> Any:
+            result: Future[Any] = Future()
+            calls.put(partial(_complete, result, function))
+            return await asyncio.wrap_future(result)
+
+        with self.simulation.clock.active() if self.simulation else nullcontext():
+            task = self._submit(work(call_back))
+        task.add_done_callback(lambda _: calls.put(lambda: None))  # This ends the wait for a call.
+        try:
+            while not task.done():
+                try:
+                    call = calls.get(timeout=_POLL_SECONDS)
+                except Empty:
+                    call = poll
+                call()
+            return task.result()
+        finally:
+            task.cancel()
+
+    def _submit(self, coroutine: Coroutine[Any, Any, T]) -> Future[T]:
         if not self._thread.is_alive():
             coroutine.close()
             raise RuntimeError("the server has stopped")
-        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(timeout)
+        return asyncio.run_coroutine_threadsafe(coroutine, self._loop)
 
     def call(self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a function in the server's thread, where it may use the server's state, and return its result."""
@@ -127,7 +181,7 @@ class Backend:
 
     async def checkpoint(self) -> None:
         """Make the current state the one that `reset` returns to, once programs are ready. Raises `NotReady`."""
-        await self.wait_for_programs()
+        await wait_for_programs(self.simulation)
         await self._save_checkpoint()
         self.trace.checkpoint()
 
@@ -136,24 +190,6 @@ class Backend:
         if self.simulation and (programs := self.simulation.cluster().programs):
             snapshot = snapshot._replace(entries=programs.locks.released(snapshot.entries))
         self._checkpoint = _Checkpoint(snapshot, dict(self.webhook_routes), dict(self.last_applied))
-
-    async def wait_for_programs(self, *, skip_delays: bool = False, is_second_attempt: bool = False) -> None:
-        """Wait until the programs in pods are ready, if there are any. Raises `NotReady`.
-
-        A second attempt follows the custom resources without which the first has failed.
-        """
-        self.has_new_programs = False
-        if self.simulation is None:
-            return
-        from crdkit.simulation import simulation  # noqa: PLC0415 (off by default)
-
-        try:
-            if is_second_attempt:
-                await self.simulation.wait_after_early_resources()
-            else:
-                await self.simulation.wait_until_ready(skip_delays=skip_delays)
-        except simulation.NotReady as error:
-            raise NotReady(str(error)) from None
 
     async def reset(self) -> None:
         """Restore the test server to the state saved by `checkpoint`, so that the next test starts clean.
@@ -172,7 +208,7 @@ class Backend:
         self.last_applied = dict(self._checkpoint.last_applied)
         self.trace.reset(self.server.registry.cache)
         # What the programs write at their first start is in the checkpoint, so no delay has to cover that.
-        await self.wait_for_programs(skip_delays=True)
+        await wait_for_programs(self.simulation, skip_delays=True)
 
     async def _track(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Handle a request in such a way that a reset of the server cancels it with a 503.

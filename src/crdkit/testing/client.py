@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import builtins
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from typing import Any, Final, Literal, TypedDict
@@ -18,12 +18,11 @@ from crdkit.apiserver.endpoints.messages import JSON
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.apiserver.trace.entries import Subject, Wait
-from crdkit.checkers.dry_run import kubectl_apply
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import needs_operator
+from crdkit.checkers.public import Document, kubectl_apply
 from crdkit.testing import kinds, manifests, waiting
-from crdkit.testing.backend import Backend, Response
-from crdkit.testing.errors import NotReady, Rejected, WaitTimeout
+from crdkit.testing.backend import Backend, CallBack, Response
+from crdkit.testing.errors import Rejected, WaitTimeout
+from crdkit.testing.installation.installer import Installer
 from crdkit.testing.kinds import RESTMapping
 from crdkit.testing.manifests import Manifest
 
@@ -82,66 +81,47 @@ class Client:
         """Create or update objects like ``kubectl apply``, and return them as stored, in the order applied.
 
         ``manifest`` is a dictionary, YAML or JSON text, the path of a file or directory tree, a glob pattern, or an
-        iterable of these. CRDs are applied first and are established on return; namespaces come next. An update
-        keeps the fields that others have set. ``namespace`` is for objects without one, and ``strict`` rejects
-        unknown and duplicate fields. With ``exec``, custom resources and objects that follow their webhook come last.
-        They wait until the programs of this and earlier calls are ready, and raise `NotReady` if those cannot be.
+        iterable of these. The objects are installed in the order of ``crdkit run``, with the hooks of charts. CRDs are
+        established on return. An update keeps the fields that others have set. ``namespace`` is for objects without
+        one, and ``strict`` rejects unknown and duplicate fields. With ``exec``, custom resources and objects that
+        follow their webhook wait until the programs of this and earlier calls are ready, or raise `NotReady`.
 
         Kustomizations and Helm charts are rendered, with the top-level options of ``.crdkit.yaml``. ``options``
         overrides those, as in ``{"helm-values": ["test.yaml"]}``.
 
         Raises `ManifestError` for unreadable input, before anything is applied. Raises `Rejected` at the first
-        object that the server rejects; earlier objects stay applied.
+        object that the server rejects or hook that fails; earlier objects stay applied.
         """
-        kube, simulation = self._backend.settings.kube, self._backend.simulation
-        objects = manifests.read(manifest, lambda: manifests.read_options(kube, options or {}), strict=strict)
-        if not (simulation and simulation.programs):
-            return self._apply_all(objects, namespace, strict=strict)
-        values = [obj.value for obj in objects]
-        follow = self._backend.call(
-            simulation.follow_their_webhook, values, after_installed=self._backend.has_new_programs
-        )
-        first = []
-        later = []
-        for obj, follows_webhook in zip(objects, follow, strict=True):
-            if follows_webhook or needs_operator(obj.value, kube):
-                later.append(obj)
-            else:
-                first.append(obj)
-        applied = self._apply_all(first, namespace, strict=strict)
-        if self._backend.call(simulation.starts_programs, applied):
-            self._backend.has_new_programs = True
-        if later and self._backend.has_new_programs:
-            return applied + self._apply_when_ready(later, namespace, strict=strict)
-        return applied + self._apply_all(later, namespace, strict=strict)
+        backend = self._backend
+        reading = partial(manifests.read_options, backend.settings.kube, options or {})
+        objects = manifests.read(manifest, reading, strict=strict)
+        if namespace != "default":
+            objects = [manifests.in_namespace(document, namespace) for document in objects]
 
-    def _apply_when_ready(
-        self, objects: Sequence[Document], namespace: str, *, strict: bool
-    ) -> builtins.list[JsonObject]:
+        async def install(call_back: CallBack) -> builtins.list[JsonObject]:
+            def send(documents: Sequence[Document]) -> Awaitable[builtins.list[JsonObject]]:
+                return call_back(partial(self._apply_all, documents, strict=strict))
+
+            installer = Installer(backend.server.registry, backend.simulation, send)
+            return await installer.install(installer.steps(objects, has_webhook_servers=True))
+
         try:
-            self._backend.run(self._backend.wait_for_programs(), timeout=None)
-        except NotReady as error:  # A program may read a custom resource while it starts.
-            try:
-                applied = self._apply_all(objects, namespace, strict=strict)
-            except Rejected as rejection:
-                raise error from rejection
-        else:
-            return self._apply_all(objects, namespace, strict=strict)
-        self._backend.run(self._backend.wait_for_programs(is_second_attempt=True), timeout=None)
-        return applied
+            return backend.run_with_callbacks(install)
+        except Rejected as error:
+            raise error.with_traceback(None) from None
 
-    def _apply_all(self, objects: Sequence[Document], namespace: str, *, strict: bool) -> builtins.list[JsonObject]:
+    def _apply_all(self, objects: Sequence[Document], *, strict: bool) -> builtins.list[JsonObject]:
         applied = []
         for document in objects:
             obj = document.value
             try:
-                result = self._apply(obj, obj["metadata"].get("namespace") or namespace, _field_validation(strict))
+                result = self._apply(obj, obj["metadata"].get("namespace") or "default", _field_validation(strict))
                 is_crd = obj["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version
                 applied.append(self._established_crd(obj["metadata"]["name"]) if is_crd else result)
             except Rejected as error:
                 if not document.file.startswith("<"):
                     error.add_note(f"while applying {document.file}:{document.source.first_line}")
-                raise error.with_traceback(None) from None
+                raise
         return applied
 
     def get(self, kind: str, name: str, *, namespace: str = "default", subresource: str = "") -> JsonObject:

@@ -6,76 +6,68 @@ import os
 import textwrap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Final, TypeAlias
+from typing import Any, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import documents, loading
-from crdkit.checkers.manifests.hooks import is_installed
-from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
-from crdkit.checkers.report.escaping import without_credentials
+from crdkit.checkers.public import Document, NoInput, escaping, hooks, load, options, parse
 from crdkit.testing.errors import ManifestError
 
 Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]"
-_APPLY_ORDER: Final = {"CustomResourceDefinition": 0, "Namespace": 1}
 
 
-def read(manifest: Manifest, options: Callable[[], ReadOptions], *, strict: bool) -> list[documents.Document]:
-    """Return a manifest's objects in the order in which to apply them: CRDs, Namespaces, then all other kinds.
+def read(manifest: Manifest, reading: Callable[[], options.ReadOptions], *, strict: bool) -> list[Document]:
+    """Return a manifest's objects, in the order of its paths and other entries.
 
-    Paths are read as by the commands, with the result of ``options``, which is not called for other manifests. Raises
+    Paths are read as by the commands, with the result of ``reading``, which is not called for other manifests. Raises
     `ManifestError` for an empty or invalid manifest. With ``strict``, a duplicate YAML or JSON key is invalid.
     """
     try:
-        objects = [_checked(document, strict=strict) for document in _documents(manifest, options)]
-    except (documents.NoInput, OSError) as error:
-        raise ManifestError(without_credentials(str(error))) from None
+        objects = [_checked(document, strict=strict) for document in _documents(manifest, reading)]
+    except (NoInput, OSError) as error:
+        raise ManifestError(escaping.without_credentials(str(error))) from None
     if not objects:
         raise ManifestError("no objects to apply")
-    return sorted(objects, key=lambda obj: _APPLY_ORDER.get(obj.value["kind"], len(_APPLY_ORDER)))
+    return objects
 
 
-def _documents(manifest: Manifest, options: Callable[[], ReadOptions]) -> Iterator[documents.Document]:
+def _documents(manifest: Manifest, reading: Callable[[], options.ReadOptions]) -> Iterator[Document]:
     if isinstance(manifest, Mapping):
-        yield from _parse(json.encode(dict(manifest)), "<dict>")
+        yield from parse(json.encode(dict(manifest)), "<dict>")
     elif isinstance(manifest, bytes):
-        yield from _parse(manifest, "<bytes>")
+        yield from parse(manifest, "<bytes>")
     elif isinstance(manifest, str) and (not manifest or "\n" in manifest or manifest.lstrip().startswith("{")):
-        yield from _parse(textwrap.dedent(manifest).encode(), "<string>")
+        yield from parse(textwrap.dedent(manifest).encode(), "<string>")
     elif isinstance(manifest, str | os.PathLike):
-        yield from _read_path(os.fspath(manifest), options())
+        found = list(filter(hooks.is_installed, load(os.fspath(manifest), reading())))
+        if not found:
+            raise ManifestError(f"no objects to apply in {os.fspath(manifest)}")
+        yield from found
     else:
         for entry in manifest:
-            yield from _documents(entry, options)
+            yield from _documents(entry, reading)
 
 
-def read_options(kube: KubeVersion, options: Mapping[str, Any]) -> ReadOptions:
-    """Return the options in the configuration file, with those in ``options`` instead. Raises `ManifestError`."""
-    if unknown := options.keys() - set(SHARED_KEYS):
+def read_options(kube: KubeVersion, overrides: Mapping[str, Any]) -> options.ReadOptions:
+    """Return the options in the configuration file, with those in ``overrides`` instead. Raises `ManifestError`."""
+    if unknown := overrides.keys() - set(options.SHARED_KEYS):
         raise ManifestError(f"unknown option {min(unknown)!r}")
     try:
-        config = read_config(CONFIG_FILE) if CONFIG_FILE.exists() else {}
-        reading = ReadOptions.from_config(config | dict(options), kube)
+        config = options.read_config(options.CONFIG_FILE) if options.CONFIG_FILE.exists() else {}
+        reading = options.ReadOptions.from_config(config | dict(overrides), kube)
     except ValueError as error:
-        raise ManifestError(f"{CONFIG_FILE}: {error}") from None
-    return replace(reading, trusts_helm_values="helm-values" in options)
+        raise ManifestError(f"{options.CONFIG_FILE}: {error}") from None
+    return replace(reading, trusts_helm_values="helm-values" in overrides)
 
 
-def _read_path(path: str, options: ReadOptions) -> list[documents.Document]:
-    manifests = loading.load([path], options)
-    for warning in manifests.warnings:
-        raise ManifestError(f"{warning.file}: {warning.message}")
-    found = [document for document in documents.parsed(manifests.distinct()) if is_installed(document)]
-    if not found:
-        raise ManifestError(f"no objects to apply in {path}")
-    return found
+def in_namespace(document: Document, namespace: str) -> Document:
+    """Return a manifest with a namespace, unless it has its own. The server ignores that for a cluster-scoped kind."""
+    metadata = document.value["metadata"]
+    metadata = metadata | {"namespace": metadata.get("namespace") or namespace}
+    return replace(document, value=document.value | {"metadata": metadata})
 
 
-def _parse(data: bytes, file: str) -> Iterator[documents.Document]:
-    return documents.parsed(documents.parse(data, file))
-
-
-def _checked(document: documents.Document, *, strict: bool) -> documents.Document:
+def _checked(document: Document, *, strict: bool) -> Document:
     origin = f"{document.file}:{document.source.first_line}"
     for field, expected in (("apiVersion", str), ("kind", str), ("metadata", dict)):
         if not isinstance(document.value.get(field), expected):

@@ -15,11 +15,9 @@ from crdkit.apiserver.storage.types import Event, EventKind
 from crdkit.apiserver.test_hooks.faults import Fault
 from crdkit.apiserver.trace.entries import AnyEntry, Change, Origin, RequestEntry
 from crdkit.apiserver.trace.trace import INTERNAL, OBJECTS
-from crdkit.checkers.manifests.documents import Document
 from crdkit.simulation.kubelet.script import LogEntry
 from crdkit.simulation.supervision.restartable import Restartable
 from crdkit.testing.backend import Backend
-from crdkit.testing.installation import supervised
 from crdkit.testing.kinds import RESTMapping
 from crdkit.testing.server import Server
 from crdkit.testing.traces import summary
@@ -53,10 +51,6 @@ class MonitoredServer(Server):
     def monitor(self) -> Monitor:
         """Start following the objects and requests of the server, which must be running."""
         return Monitor(self._backend)
-
-    def prepare(self, objects: Sequence[Document], samples: Sequence[JsonObject]) -> supervised.Prepared:
-        """Install the objects that need no operator, and create the namespaces that some samples lack."""
-        return supervised.prepare(self._backend, objects, samples)
 
     def resolve(self, kind: str) -> RESTMapping:
         """Return the API group, version and resource for a name that kubectl accepts. Raises `Rejected`."""

@@ -248,7 +248,7 @@ Server.__init__.__doc__ = "\n".join(f"{name}: {OPTIONS[name].help}" for name in 
 
 
 def backend_of(server: Server) -> Backend:
-    """Return the internal side of a server that has been started, for the pytest plugin."""
+    """Return the internal side of a server that has been started, for the pytest plugin and ``crdkit explore``."""
     return server._backend  # noqa: SLF001 (not a public attribute)
 
 

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.simulation.control_api import add_rules
 from crdkit.simulation.kubelet.script import ExecSession, PodMatcher, Stream
-from crdkit.testing.backend import Backend
+from crdkit.testing.backend import Backend, wait_for_programs
 
 logger = logging.getLogger(__name__)
 
@@ -143,7 +143,7 @@ class Simulation:
 
         Call this after installing an operator in a test. Raises `NotReady` if a program cannot become ready.
         """
-        self._backend.run(self._backend.wait_for_programs(), timeout=None)
+        self._backend.run(wait_for_programs(self._backend.simulation), timeout=None)
 
     def last_output(self, *, running: bool = True) -> list[str]:
         """Return the last lines of each program that has crashed since the reset or, with ``running``, is running."""

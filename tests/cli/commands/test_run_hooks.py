@@ -12,7 +12,7 @@ import pytest
 
 from scripts.support.waiting import TIMEOUT
 from tests.support.checkers.hooks import ACCOUNT, CART, CONFIG_MAP, CRD, JOB, Manifest, annotated, chart, hook, job, pod
-from tests.support.checkers.repository import obj, write
+from tests.support.checkers.repository import obj, stream, write
 from tests.support.programs import needs_helm, needs_kubectl, require_user_namespaces
 from tests.support.simulation.programs import ADMINISTRATOR, CHECKED, FOREVER, WEBHOOK, operator, shell, workload
 from tests.support.testing.crd_creator import MONITOR, SCRIPT, SHOP
@@ -209,6 +209,17 @@ def test_post_install_hooks_can_complete_and_use_a_webhook(is_patched: bool) -> 
     check = shell(f"echo '{json.dumps(CHECKED)}' | kubectl create --validate=false -f - 2>&1 | grep 'rejected with'")
     write(chart("c", *manifests, hook(job("check", check), "post-install")))
     assert written(*PROGRAMS, "c")[-1] == "check"
+
+
+def test_an_object_of_a_chart_waits_for_the_webhook_that_a_hook_completes() -> None:
+    require_user_namespaces()
+    manifests = [ADMINISTRATOR, *operator()]
+    del manifests[-1]["metadata"]["annotations"]
+    script = "kubectl annotate validatingwebhookconfiguration hook cert-manager.io/inject-ca-from=default/hook"
+    write(chart("c", hook(job(container=shell(script)), "post-install")))
+    write({"a.yaml": stream(*manifests, CHECKED)})
+    result = run(*PROGRAMS, "a.yaml", "c")
+    assert (result.returncode, "denied the request" in result.stderr) == (2, True)
 
 
 def test_the_output_of_a_failed_hook_is_shown() -> None:

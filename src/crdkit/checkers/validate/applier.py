@@ -1,4 +1,4 @@
-"""Applies manifests to a running server, for ``crdkit ui`` and for the installer."""
+"""Sends manifests to a running server and turns its responses into findings, for ``run``, ``ui`` and ``explore``."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ import copy
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.registry import Registry
@@ -15,8 +14,8 @@ from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster,
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, Input, ScanResult, objects
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind
+from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.manifests.identity import GroupKind, defined_kind
 from crdkit.checkers.report.findings import Report, Severity, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds
@@ -36,30 +35,24 @@ class Outcome(NamedTuple):
     report: Report
     responses: dict[Subject, ValidationResult]
     """The server's response to each manifest that was sent."""
-    deferred: list[Document]
-    """The custom resources that were neither sent nor reported, because their CRD may yet be created."""
 
 
 class Applier:
-    """Applies manifests to a running server, and remembers which of them it has applied.
+    """Applies manifests to a running server. `crdkit.testing.installation` decides in which order.
 
-    ``crdkit ui`` calls `apply` again whenever a file is saved. The installer calls `send` for each part of an
-    installation. Unlike ``kubectl apply``, it creates missing namespaces and does not write the last-applied
-    annotation.
-
-    With ``webhooks``, admission webhook configurations are applied too, after everything else.
+    Unlike ``kubectl apply``, it creates missing namespaces and does not write the last-applied annotation. Without
+    ``webhooks``, admission webhook configurations are skipped.
     """
 
     def __init__(self, registry: Registry, validation: FieldValidation, *, webhooks: bool) -> None:
         self.cluster = TargetCluster(registry)
-        self.kube = registry.kube
+        self._kube = registry.kube
         self._remote_apis = registry.remote_apis
         self._validation = validation
         self._applies_webhooks = webhooks
-        self._applied: set[bytes] = set()
         self._kinds: dict[GroupKind, list[str]] = {}
         """The kinds of all calls, so that a wrong version of an earlier CRD does not look like a missing CRD."""
-        self._unusable_crds: dict[GroupKind, str] = {}
+        self.unusable_crds: dict[GroupKind, str] = {}
         """The kinds whose CRD could not be stored or served, each with the reason, such as ``is invalid``."""
 
     def copy(self) -> Applier:
@@ -67,58 +60,25 @@ class Applier:
         other = copy.copy(self)
         other.cluster = self.cluster.copy()
         other._kinds = dict(self._kinds)  # noqa: SLF001 (the same class)
-        other._unusable_crds = dict(self._unusable_crds)  # noqa: SLF001 (the same class)
+        other.unusable_crds = dict(self.unusable_crds)
         return other
 
-    async def apply(self, inputs: Sequence[Input]) -> tuple[Report, list[Input]]:
-        """Apply the manifests that are new, have changed or had findings. Return the report and the inputs it covers.
+    async def send(self, inputs: Sequence[Input]) -> Outcome:
+        """Apply manifests in order, and report each one that was malformed, rejected, skipped or altered.
 
-        An unchanged manifest is not sent again, so that the changes which clients have made to its object survive. The
-        exception is a custom resource whose CRD has changed. CRDs are always applied, because the plan needs to know
-        their kinds, and applying a CRD again changes nothing. The ``number`` of a finding's subject is an index into
-        the returned inputs.
+        The ``number`` of a subject is an index into the ``inputs``.
         """
-        changed = [item.value for item in objects(inputs) if json.encode(item.value) not in self._applied]
-        changed_kinds = {defined_kind(manifest) for manifest in changed if is_crd(manifest)}
-        selected = [item for item in inputs if self._must_apply(item.document, changed_kinds)]
-        self._unusable_crds.clear()
-        report = (await self.send(selected)).report
-        with_findings = [selected[finding.subject.number] for finding in report.findings]
-        self._applied = _contents(inputs) - _contents(with_findings)
-        return report, selected
-
-    async def delete(self, manifest: JsonObject) -> None:
-        """Delete an object if it exists, and wait until it is gone. Raises `StatusError`."""
-        resource = self.cluster.find(manifest)
-        if resource and self.cluster.contains(resource, manifest):
-            await self.cluster.delete(resource, manifest)
-
-    def _must_apply(self, document: ScanResult, changed_kinds: set[GroupKind]) -> bool:
-        """Return whether `apply` selects a document. A syntax error is selected, so that it is reported again."""
-        if not isinstance(document, Document) or is_crd(document.value):
-            return True
-        return json.encode(document.value) not in self._applied or group_kind(document.value) in changed_kinds
-
-    async def send(self, inputs: Sequence[Input], *, defer: bool = False) -> Outcome:
-        """Apply manifests, and report each object that was rejected, skipped or altered.
-
-        With ``defer``, a custom resource without a CRD is returned instead of being reported.
-        """
-        plan = Plan(inputs, (), CRDLibrary(), self.kube)
+        plan = Plan(inputs, (), CRDLibrary(), self._kube)
         self._kinds |= plan.kinds
         report = Report([*plan.parse_errors, *definitions.repeated(plan.steps, is_one_cluster=True)])
-        outcome = Outcome(report, {}, [])
-        # Webhook configurations come last, because their servers may start only later.
-        for index, step in enumerate(sorted(plan.steps, key=lambda step: step.is_webhook_configuration)):
+        outcome = Outcome(report, {})
+        for index, step in enumerate(sorted(plan.steps, key=lambda step: step.subject.number)):
             if index % 16 == 0:
                 await asyncio.sleep(0)  # A write need not yield to the event loop, which also serves clients.
-            cause = self._skip_reason(step)
-            if cause is None:
-                await self._send_one(step, outcome)
-            elif defer and cause.reason is Reason.NO_CRD:
-                outcome.deferred.append(step.document)
-            else:
+            if cause := self._skip_reason(step):
                 self._skip(step, cause, report)
+            else:
+                await self._send_one(step, outcome)
         for step in plan.steps:  # Type checking needs the CRDs, which come after the policies.
             if step.key.group_kind == _VALIDATING_POLICY and step.subject in report.objects:
                 for path, message in self.cluster.policy_mistakes(report.objects[step.subject]):
@@ -135,7 +95,7 @@ class Applier:
             return Unchecked(Reason.NEEDS_CLUSTER, "encrypted with SOPS")
         if step.is_webhook_configuration and not self._applies_webhooks:
             return Unchecked(Reason.NOT_APPLICABLE, "its webhook server is not running")
-        if problem := self._unusable_crds.get(kind):
+        if problem := self.unusable_crds.get(kind):
             return Unchecked(Reason.OTHER_FINDING, f"the CRD for {kind} {problem}")
         if api := self._remote_apis.for_path(f"/apis/{manifest.get('apiVersion')}"):
             return Unchecked(Reason.UNSUPPORTED, f"{kind} belongs to APIService {api.name}; apply it with a client")
@@ -161,7 +121,7 @@ class Applier:
             result = await self.cluster.apply(resource, without_placeholder_ca(manifest), _DEPLOYER, dry_run=False)
             outcome.responses[step.subject] = result
         else:
-            result = unknown_kinds.not_served(manifest, self._kinds, self.kube)
+            result = unknown_kinds.not_served(manifest, self._kinds, self._kube)
         report.checked.append(step.subject)
         report.findings += results.result_findings(step.document, step.subject, result, self._validation)
         if result.object is not None:
@@ -175,20 +135,15 @@ class Applier:
     def _check_crd(self, step: Step, outcome: Outcome) -> None:
         """Note whether the kind of a CRD can be used, and report a CRD that is stored but not served."""
         kind = defined_kind(step.document.value)
-        self._unusable_crds.pop(kind, None)
+        self.unusable_crds.pop(kind, None)
         if step.subject not in outcome.responses:
-            self._unusable_crds[kind] = "has an unsupported apiVersion"
+            self.unusable_crds[kind] = "has an unsupported apiVersion"
         elif not outcome.responses[step.subject].accepted:
-            self._unusable_crds[kind] = "is invalid"
+            self.unusable_crds[kind] = "is invalid"
         elif problems := self.cluster.crd_problems(step.key.name):
-            self._unusable_crds[kind] = "would not be served"
+            self.unusable_crds[kind] = "would not be served"
             message = f"the CRD would not be served: {problems[0]}"
             outcome.report.findings.append(step.finding(SPEC / "names", message, Severity.ERROR))
-
-
-def _contents(inputs: Sequence[Input]) -> set[bytes]:
-    """Return the JSON text of each manifest, by which a later call recognizes that it has not changed."""
-    return {json.encode(document.value) for document in objects(inputs)}
 
 
 def _without_owners(manifest: JsonObject) -> JsonObject:

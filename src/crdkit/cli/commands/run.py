@@ -8,18 +8,23 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, cast
+from typing import TYPE_CHECKING, Final
 
 import click
 
+from crdkit.apimachinery.meta.status import failure
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver import process
 from crdkit.apiserver.run import Address, Server
-from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.manifests.documents import Document, Input, objects
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.path_order import in_path_order
 from crdkit.checkers.report import formats
-from crdkit.checkers.report.findings import Report
+from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.report.unchecked import Reason
+from crdkit.checkers.validate.applier import Applier
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options, usage_errors
 from crdkit.options.declarations import EntryPoint, Options
@@ -28,14 +33,14 @@ from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.system import SYSTEM
-from crdkit.testing.installation.order import in_path_order
-from crdkit.testing.installation.unattended import HookFailed, NotApplied, UnattendedInstaller
+from crdkit.testing.backend import wait_for_programs
+from crdkit.testing.errors import NotReady, Rejected
+from crdkit.testing.installation.installer import Installer
 from crdkit.testing.traces import files, summary
 from crdkit.testing.traces.live import Capture, LiveSection
 
 if TYPE_CHECKING:
     from crdkit.apiserver.settings import Settings
-    from crdkit.simulation.components import SimulatedComponents
     from crdkit.simulation.simulation import Simulation
     from crdkit.testing.envtest.kind.installation import StandIn
 
@@ -115,8 +120,7 @@ def run(
         return await _conclude(section, simulation, trace_file, status)
 
     with serving.configured(flags, kube_version, temporary=True) as settings:
-        components = cast("SimulatedComponents | None", settings.components)
-        simulation = components.simulation if components else None
+        simulation = serving.simulation_of(settings)
         kind = _kind_stand_in(settings) if fake_kind else None
         traced = serving.with_trace(kind.settings if kind else settings, _report)
         status = process.run_job(traced, partial(job, simulation, kind))
@@ -181,42 +185,53 @@ def _explain(section: LiveSection, capture: Capture, trace_file: Path | None) ->
 
 async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
     """Install the manifests. Return whether the command can run, after reporting why if it cannot."""
-    if not (simulation and simulation.programs):
-        return not manifests or await _install(server, simulation, manifests)
-    from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
-
     try:
-        return await _install(server, simulation, manifests)
-    except NotReady as error:
-        reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
-        return False
-    finally:
-        for line in simulation.setup_warnings:
-            reporting.warn(f"crdkit run: warning: {line}")
-
-
-async def _install(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
-    """Install the manifests, report their problems, and return whether that has succeeded. Raises `NotReady`."""
-    try:
-        await UnattendedInstaller(server.registry, simulation, _print_findings, _warn).install(manifests)
-    except NotApplied:
+        await _install(server, simulation, manifests)
+    except Rejected as error:
+        if str(error):
+            _warn(str(error))
         reporting.warn("crdkit: not all manifests could be applied, so the command was not run")
         return False
-    except HookFailed as error:
-        _warn(str(error))
+    except NotReady as error:
+        _warn(f"the programs cannot become ready, so the command was not run:\n{error}")
         return False
+    finally:
+        for line in simulation.setup_warnings if simulation else ():
+            _warn(f"warning: {line}")
     return True
+
+
+async def _install(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> None:
+    """Install the manifests, print their findings, and wait for the programs. Raises `Rejected` or `NotReady`."""
+    applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
+
+    async def send(documents: Sequence[Document]) -> list[JsonObject]:
+        report, _ = await applier.send([Input(document.file, document) for document in documents])
+        _check(report)
+        return list(report.objects.values())
+
+    syntax_errors, _ = await applier.send([item for item in manifests if not isinstance(item.document, Document)])
+    _check(syntax_errors)
+    if simulation and simulation.programs:
+        simulation.has_new_programs = True  # A --data-dir may have their pods already.
+    installer = Installer(server.registry, simulation, send, notify=_warn)
+    await installer.install(installer.steps(list(objects(manifests))))
+    if simulation and simulation.programs:
+        await wait_for_programs(simulation)
 
 
 def _warn(message: str) -> None:
     reporting.warn(f"crdkit run: {message}")
 
 
-def _print_findings(report: Report) -> None:
+def _check(report: Report) -> None:
+    """Print the findings about some manifests. Raises `Rejected`, without a message, unless all were applied."""
     if report.findings:
         reporting.write(formats.render(report, formats.Output.TEXT), err=True)
     if any(cause.reason is Reason.NO_CRD for cause in report.skip_reasons.values()):
         reporting.warn("crdkit: name the missing CRDs as more manifests, or leave the objects out with --exclude")
+    if report.skip_reasons or any(finding.severity is Severity.ERROR for finding in report.findings):
+        raise Rejected(failure(400, "BadRequest", ""))
 
 
 async def _run_command(command: Sequence[str], kubeconfig: Path, in_cluster: bool | None, *, is_temporary: bool) -> int:

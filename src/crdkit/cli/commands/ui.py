@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import threading
 import webbrowser
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -72,15 +73,16 @@ def ui(
     found = _read(paths, reading) if paths else None
     console = serving.create_console(ui_port, found)
     if found:
-        click.echo(f"Applying {formats.counted(len(found.manifests.distinct()), 'object')}...", err=True)
+        click.echo(f"Applying {formats.counted(len(found.inputs), 'object')}...", err=True)
 
     def on_ready(address: Address) -> None:
-        _announce(console, address, settings)
+        _announce(console, address, settings, len(found.inputs) if found else 0)
         if not no_browser:
             _open_browser(console)
 
     with serving.configured(flags, kube_version, temporary=True) as settings:
-        process.run(serving.with_trace(settings), on_ready, console.serve)
+        serve = partial(console.serve, simulation=serving.simulation_of(settings))
+        process.run(serving.with_trace(settings), on_ready, serve)
 
 
 def _open_browser(console: Console) -> None:
@@ -145,11 +147,11 @@ def _read(paths: tuple[str, ...], reading: ReadOptions) -> WatchedFiles:
     return files
 
 
-def _announce(console: Console, address: Address, settings: Settings) -> None:
+def _announce(console: Console, address: Address, settings: Settings, total: int) -> None:
     report = console.report
     if report.findings:
         click.echo(formats.render(report, formats.Output.TEXT) + "\n", err=True)
-    if total := len({*report.checked, *(finding.subject for finding in report.findings)}):
+    if total:
         click.echo(f"Applied {len(report.objects)} of {formats.counted(total, 'object')}.")
     click.echo(f"""{serving.introduction(address, settings, console)}
 For kubectl or an operator:

@@ -14,6 +14,7 @@ from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.auth.user import MASTERS
 from crdkit.apiserver.settings import LOOPBACK
 from crdkit.checkers.manifests.identity import object_key
+from crdkit.explore.runs.installation import Installation
 from crdkit.explore.runs.journal import Journal
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
@@ -24,6 +25,7 @@ from crdkit.simulation.supervision.environment import isolated_environment
 from crdkit.simulation.supervision.restartable import RestartableCommand
 from crdkit.testing import Rejected, User
 from crdkit.testing.monitor import MonitoredServer
+from crdkit.testing.server import backend_of
 
 _OPERATOR: Final = User("operator", (MASTERS,))
 
@@ -49,7 +51,8 @@ class Cluster:
                 self.server.simulation.add_rules(setup.scenario.rules)
                 # The namespaces of later steps are left out, since an earlier step may create them.
                 samples = [obj for step in setup.scenario.steps[:2] for obj in step.applied]
-                self.prepared = self.server.prepare(release.documents, samples)
+                self.installation = Installation(backend_of(self.server))
+                self.installation.prepare(release.documents, samples)
                 self.command = self._command(setup, cleanup) if release.command else None
             except (Rejected, ValueError, OSError) as error:
                 raise ExploreError(f"the setup failed: {error}") from error

@@ -14,7 +14,6 @@ from crdkit.explore.runs.operator import Operator
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
 from crdkit.simulation.supervision.command import Command
-from crdkit.testing.installation.supervised import SupervisedInstaller
 
 _STEP_SECONDS: Final = 60.0
 """How long objects may keep changing after a step, unless the recovery timeout is longer."""
@@ -41,7 +40,7 @@ class Run:
         self.server.reset()
         self.journal.begin()
         self.operator = Operator(cluster, setup)
-        self.installer = SupervisedInstaller(cluster.prepared, self)
+        self.installer = cluster.installation.for_run(self)
         self.is_idle = True
         """Whether the operator had stopped writing and computing at the end of the last `settle`."""
         self.is_settled = True

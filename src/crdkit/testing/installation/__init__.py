@@ -1,1 +1,5 @@
-"""Installs manifests for ``crdkit run`` and ``crdkit explore``, in the order that hooks and operators require."""
+"""Installs manifests in a running server, for ``crdkit run``, ``crdkit ui``, ``crdkit explore`` and `Server.apply`.
+
+`steps.to_steps` decides what happens and in which order, with the rules in `order`. It does not touch the server.
+`installer.Installer` then runs those steps. The callers differ in how they send an object and report a problem.
+"""

@@ -1,178 +1,207 @@
-"""`Installer`, which applies manifests, runs the hooks of charts and waits for the CRDs that an operator creates."""
+"""`Installer`, the loop that runs the steps of an installation on the event loop of a server."""
 
 from __future__ import annotations
 
 import asyncio
-from abc import ABC, abstractmethod
-from collections.abc import Callable, Sequence
-from dataclasses import replace
-from functools import partial
-from typing import TYPE_CHECKING, Final
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
+from dataclasses import field
+from typing import TYPE_CHECKING, Final, NoReturn, TypeAlias
 
-from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests import hooks
-from crdkit.checkers.manifests.documents import Document, Input
-from crdkit.checkers.manifests.identity import display_name, needs_operator
-from crdkit.checkers.report.findings import Report, Severity
-from crdkit.checkers.validate.applier import Applier, Outcome
-from crdkit.checkers.validate.crd_sources.library import CRDLibrary
-from crdkit.checkers.validate.plan import Plan
-from crdkit.checkers.validate.relations import hook_order
-from crdkit.testing.installation.order import Hooks, Order, Stage
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.checkers.public import Document, delete, identity
+from crdkit.testing.backend import wait_for_programs
+from crdkit.testing.errors import NotReady, Rejected
+from crdkit.testing.installation.order import is_crd, partition
+from crdkit.testing.installation.steps import AfterPrograms, Apply, Delete, Fail, Step, WaitForHook, to_steps
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
 
-HOOK_ADVICE: Final = (
+Send: TypeAlias = Callable[[Sequence[Document]], Awaitable[list[JsonObject]]]
+WaitForOperator: TypeAlias = Callable[[Callable[[], bool]], Awaitable[None]]
+
+_HOOK_ADVICE: Final = (
     "Add what the hook lacks as a manifest, such as a Secret, a StorageClass or a labelled Node, and name that path "
-    "before the chart. --helm-option=--no-hooks leaves out all hooks."
+    "before the chart. The Helm option --no-hooks leaves out all hooks."
 )
+_EXEC_ADVICE: Final = "An --exec matches this hook. To simulate it instead, name another container: IMAGE#CONTAINER=..."
+_EARLY_OBJECTS: Final = (
+    "the programs did not become ready without the objects that their webhooks may admit, such as custom resources, "
+    "so those were applied first. A webhook that was not yet working has not seen them"
+)
+_NOTICE_SECONDS: Final = 10
 _DELETION_SECONDS: Final = 30
+_CRD_SECONDS: Final = 2
+"""How long programs that are at rest get to create a CRD."""
+_POLL_SECONDS: Final = 0.05
 
 
-class Installer(ABC):
-    """Installs manifests in a server, on that server's event loop.
+def _reject(document: Document, message: str) -> NoReturn:
+    raise Rejected(failure(400, "BadRequest", f"{document.file}:{document.line()}: {message}"))
 
-    A subclass decides how to wait for the operator, and whether a problem ends the installation.
+
+@record(frozen=False)
+class Installer:
+    """Runs the steps of one installation. An exception from ``send`` or ``fail`` ends it."""
+
+    registry: Registry
+    simulation: Simulation | None
+    send: Send
+    """Creates or updates some objects in order, and returns those that were stored. It may raise `Rejected`."""
+    fail: Callable[[Document, str], None] = _reject
+    """Reports a problem with a hook. By default, it raises `Rejected`."""
+    wait_for_operator: WaitForOperator | None = None
+    """Waits until the operator is at rest, and a little longer unless its argument then returns true.
+
+    It is for a caller that supervises the operator. By default, the installer waits for the programs in pods.
     """
+    hook_seconds: float = 300
+    """How long a hook may take. The default is Helm's."""
+    readiness_seconds: float = 15
+    """How long post-install hooks wait for the programs. Some programs, such as Airflow, wait for such a hook."""
+    notify: Callable[[str], None] = lambda _message: None
+    """Says that a hook is taking long."""
+    _stored: list[JsonObject] = field(default_factory=list)
+    _has_applied_early: bool = False
+    """Whether objects were applied although the programs were not ready, which `install` then waits for again."""
 
-    def __init__(self, applier: Applier, simulation: Simulation | None) -> None:
-        self._applier = applier
-        self._simulation = simulation
-        self._has_programs = bool(simulation and simulation.programs)
+    def steps(
+        self, documents: Sequence[Document], action: str = "install", *, has_webhook_servers: bool = False
+    ) -> list[Step]:
+        """Return the result of `to_steps` for this server."""
+        simulation = self.simulation
+        return to_steps(
+            documents,
+            self.registry.kube,
+            action=action,
+            programs=simulation.programs if simulation else None,
+            webhooks=simulation.webhook_configurations() if simulation and simulation.has_new_programs else (),
+            has_webhook_servers=has_webhook_servers,
+        )
 
-    @abstractmethod
-    def _record(self, outcome: Outcome) -> None:
-        """Take note of the findings about some manifests."""
+    async def install(self, steps: Sequence[Step]) -> list[JsonObject]:
+        """Run some steps, and return the objects as they were stored. Raises `NotReady`."""
+        await self._run(steps)
+        if self.simulation and self._has_applied_early:
+            await wait_for_programs(self.simulation)
+            self.simulation.setup_warnings[_EARLY_OBJECTS] = None
+        return self._stored
 
-    @abstractmethod
-    def _fail(self, message: str) -> None:
-        """Handle the failure of a hook."""
+    async def _run(self, steps: Sequence[Step]) -> None:
+        latest: list[JsonObject] = []
+        for step in steps:
+            match step:
+                case Apply(documents, needs_programs):
+                    latest = await (self._apply_when_ready(documents) if needs_programs else self._apply(documents))
+                case AfterPrograms():
+                    await self._run_after_programs(step)
+                case WaitForHook(hook, event):
+                    if self.simulation and latest:  # Otherwise nothing runs the hook, or it was not applied.
+                        await self._wait_for_hook(self.simulation, hook, latest[0], event)
+                case Delete(hook):
+                    await self._delete(hook)
+                case Fail(document, message):
+                    self.fail(document, message)
 
-    @abstractmethod
-    async def _wait_for_hook(self, hook: JsonObject, subject: str) -> None:
-        """Wait until a hook has succeeded, or call `_fail`. ``subject`` names the hook in messages."""
-
-    @abstractmethod
-    async def _wait_for_crd(self, exists: Callable[[], bool]) -> None:
-        """Wait until the operator is at rest, and a little longer unless a missing CRD ``exists`` by then."""
-
-    @abstractmethod
-    async def _become_ready(self) -> bool:
-        """Wait for the programs for a limited time, and return whether they are ready."""
-
-    @abstractmethod
-    async def _apply_when_ready(self, objects: Sequence[Document]) -> None:
-        """Wait for the programs, and apply the objects that need them."""
-
-    def _check(self, manifests: Sequence[Input]) -> None:
-        """Record the syntax errors in some manifests, and the hooks that need an object which comes later."""
-        plan = Plan(manifests, (), CRDLibrary(), self._applier.kube)
-        too_early = [replace(finding, severity=Severity.ERROR) for finding in hook_order.findings(plan.steps)]
-        self._record(Outcome(Report([*plan.parse_errors, *too_early]), {}, []))
-
-    async def _install(self, order: Order) -> None:
-        """Apply the parts of an installation, and run its hooks."""
-        for stage in order.stages:
-            await self._install_stage(stage)
-        later = await self._apply_independent(order.objects)
-        if self._has_programs:
-            await self._apply_when_ready(later)
-        await self._apply(order.webhooks)
-
-    async def _install_stage(self, stage: Stage) -> None:
-        """Apply the objects of a stage, and run its hooks."""
-        later = await self._apply_independent(stage.objects)
-        waits_for_programs = self._has_programs and stage.hooks.follow_chart
-        if waits_for_programs and not await self._become_ready():
-            # The programs may need a hook, as for their caBundle, or a later object. A hook may need either.
-            tasks = [asyncio.create_task(self._apply_when_ready(later))] if later else []
-            tasks.append(asyncio.create_task(self._run_hooks(stage.hooks)))
-            try:
-                await asyncio.gather(*tasks)
-            finally:
-                for task in tasks:
-                    task.cancel()
-            return
-        if later or waits_for_programs:
-            await self._apply_when_ready(later)
-        await self._run_hooks(stage.hooks)
-
-    async def _apply_independent(self, objects: Sequence[Document]) -> list[Document]:
-        """Apply the objects that need not wait for the programs, and return the others.
-
-        Custom resources wait, so that an operator's webhooks see them. So do the built-in objects that follow a
-        program's webhook for their kind.
-        """
-        if not (self._simulation and self._has_programs):
-            await self._apply(objects)
-            return []
-        follow = self._simulation.follow_their_webhook([document.value for document in objects], after_installed=True)
-        first = []
-        later = []
-        for document, follows_webhook in zip(objects, follow, strict=True):
-            if follows_webhook or needs_operator(document.value, self._applier.kube):
-                later.append(document)
-            else:
-                first.append(document)
-        await self._apply(first)
-        return later
-
-    async def _apply(self, objects: Sequence[Document]) -> list[JsonObject]:
-        """Apply some objects, and return those that were stored.
-
-        Custom resources without a CRD come last, since the operator may create that in reaction to the others.
-        """
-        stored: list[JsonObject] = []
-        may_get_crds = True
-        while objects:
-            outcome = await self._send(objects, defer=may_get_crds)
-            stored += outcome.report.objects.values()
-            objects = outcome.deferred
-            if objects:
-                await self._wait_for_crd(partial(self._serves_any, objects))
-                may_get_crds = self._serves_any(objects)
-        return stored
-
-    async def _send(self, objects: Sequence[Document], *, defer: bool) -> Outcome:
-        outcome = await self._applier.send([Input(document.file, document) for document in objects], defer=defer)
-        self._record(outcome)
-        return outcome
-
-    def _serves_any(self, objects: Sequence[Document]) -> bool:
-        return any(self._applier.cluster.find(document.value) for document in objects)
-
-    async def _run_hooks(self, due: Hooks) -> None:
-        """Run some hooks, one at a time, and follow their delete policies."""
-        temporary = []
-        for hook in due.documents:
-            stored = await self._run_hook(hook, due.event)
-            if hooks.is_temporary(hook):
-                temporary += stored
-        for obj in reversed(temporary):
-            await self._delete(obj)
-
-    async def _run_hook(self, hook: Document, event: str) -> list[JsonObject]:
-        """Create a hook and wait for it. Return the stored object, if there is one."""
-        # Before the pre-install hooks, a Namespace can exist only because it has objects of other paths.
-        if hooks.is_recreated(hook) and (event, hook.value.get("kind")) != ("pre-install", "Namespace"):
-            await self._delete(hook.value)
-        stored = await self._apply([hook])
-        for obj in stored:
-            await self._wait_for_hook(obj, f"the {event} hook {display_name(obj)}")
-        return stored
-
-    async def _delete(self, hook: JsonObject) -> None:
+    async def _apply_when_ready(self, documents: Sequence[Document]) -> list[JsonObject]:
+        """Apply objects once new programs are ready, or else anyway, since a program may read them while it starts."""
         try:
-            await asyncio.wait_for(self._applier.delete(hook), _DELETION_SECONDS)
+            if documents and self.simulation and self.simulation.has_new_programs:
+                await self._wait()
+        except NotReady as error:
+            self._has_applied_early = True
+            try:
+                return await self._send(documents)
+            except Rejected as rejection:
+                raise error from rejection
+        return await self._apply(documents)
+
+    async def _apply(self, documents: Sequence[Document]) -> list[JsonObject]:
+        """Apply objects. Custom resources without a CRD come last, since the others may make an operator create it."""
+        if not (self.wait_for_operator or (self.simulation and self.simulation.programs)):
+            return await self._send(documents)
+        ready, lacking = split_by_crd(documents, self.registry)
+        stored = await self._send(ready)
+        if not lacking:
+            return stored
+
+        def has_new_crd() -> bool:
+            return bool(split_by_crd(lacking, self.registry)[0])
+
+        with suppress(NotReady):  # The missing CRD may be the cause, and is reported next.
+            await self._wait(has_new_crd)
+        return stored + await (self._apply(lacking) if has_new_crd() else self._send(lacking))
+
+    async def _send(self, documents: Sequence[Document]) -> list[JsonObject]:
+        stored = await self.send(documents)
+        self._stored += stored
+        if self.simulation and self.simulation.programs:
+            self.simulation.note_new_programs(stored)
+        return stored
+
+    async def _wait(self, is_done: Callable[[], bool] = lambda: True) -> None:
+        """Wait until the operator is at rest, and a little longer unless ``is_done`` by then. Raises `NotReady`."""
+        if self.wait_for_operator:
+            await self.wait_for_operator(is_done)
+            return
+        await wait_for_programs(self.simulation)
+        if is_done():
+            return
+        deadline = time.monotonic() + _CRD_SECONDS
+        while not is_done() and time.monotonic() < deadline:  # noqa: ASYNC110 (no event announces a CRD)
+            await asyncio.sleep(_POLL_SECONDS)
+        await wait_for_programs(self.simulation)
+
+    async def _run_after_programs(self, step: AfterPrograms) -> None:
+        assert self.simulation is not None
+        is_supervised = self.wait_for_operator is not None  # A supervisor does not wait for initial delays either.
+        if await self.simulation.become_ready(self.readiness_seconds, skip_delays=is_supervised):
+            await self._apply_when_ready(step.documents)
+            await self._wait()
+            await self._run(step.steps)
+            return
+        objects = asyncio.create_task(self._apply_when_ready(step.documents))
+        hooks = asyncio.create_task(self._run(step.steps))
+        try:
+            await asyncio.gather(objects, hooks)
+        finally:
+            objects.cancel()
+            hooks.cancel()
+
+    async def _wait_for_hook(self, simulation: Simulation, hook: Document, stored: JsonObject, event: str) -> None:
+        from crdkit.simulation.completion import wait_for_completion  # noqa: PLC0415 (start-up time)
+
+        name = f"the {event} hook {identity.display_name(stored)}"
+        hint = f"\n{_EXEC_ADVICE}" if simulation.cluster().kubelet.has_program(stored) else ""
+        notice = asyncio.get_running_loop().call_later(_NOTICE_SECONDS, self.notify, f"waiting for {name}{hint}")
+        problem = await wait_for_completion(simulation.cluster(), stored, self.hook_seconds)
+        notice.cancel()
+        if problem:
+            self.fail(hook, f"{name} {problem}\n{_HOOK_ADVICE}{hint}")
+
+    async def _delete(self, hook: Document) -> None:
+        try:
+            await asyncio.wait_for(delete(self.registry, hook.value), _DELETION_SECONDS)
         except (StatusError, TimeoutError) as error:
             cause = str(error) or f"it still exists after {_DELETION_SECONDS} seconds"
-            self._fail(f"the hook {display_name(hook)} cannot be deleted: {cause}")
+            self.fail(hook, f"the hook {identity.display_name(hook.value)} cannot be deleted: {cause}")
 
 
-def exec_hint(simulation: Simulation, hook: JsonObject) -> str:
-    """Return a further line for a message about a hook that runs a program, or else an empty string."""
-    if hook["kind"] in ("Job", "Pod") and simulation.cluster().kubelet.has_program(hook):
-        return "\nAn --exec matches this hook. To simulate it instead, name another container: IMAGE#CONTAINER=..."
-    return ""
+def split_by_crd(documents: Sequence[Document], registry: Registry) -> tuple[list[Document], list[Document]]:
+    """Return the manifests whose kind is built in, served or defined among them, and those that lack their CRD."""
+    defined = {identity.defined_kind(document.value) for document in documents if is_crd(document)}
+
+    def has_kind(document: Document) -> bool:
+        kind = identity.group_kind(document.value)
+        api_version = string_at(document.value, "apiVersion")
+        if kind.group in identity.builtin_groups() or kind in defined:
+            return True
+        return bool(registry.find_kind(api_version, kind.kind) or registry.remote_apis.for_path(f"/apis/{api_version}"))
+
+    return partition(documents, has_kind)

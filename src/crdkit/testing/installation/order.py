@@ -1,149 +1,127 @@
-"""Divides the manifests of an installation at the hooks of its charts.
+"""Decides in which order manifests are applied: which go before the hooks of each chart, and which kinds go first.
 
-Paths are installed in the order in which they are named, and a chart as a whole, with its hooks. Only CRDs and
-Namespaces can be named after the objects that need them.
+Paths are installed in the order in which they are named, and a chart as a whole, with its hooks. So the hooks divide
+the objects into parts. Only CRDs and Namespaces move to an earlier part, so that they can be named last.
 """
 
 from __future__ import annotations
 
-import glob
-from collections.abc import Callable, Sequence
-from functools import cache
-from pathlib import Path
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.apimachinery.scheme.kinds import MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS
-from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.manifests import hooks
-from crdkit.checkers.manifests.documents import STDIN, Document, Input
-from crdkit.checkers.manifests.files import KUSTOMIZATION_NAMES
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind, object_key
-from crdkit.checkers.manifests.origin import PLAIN, Overlay, Tool
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.public import Document, hook_events, hooks, identity, policy_indexes
 
-_NAMESPACE: Final = GroupKind("", "Namespace")
-_WEBHOOK_KINDS: Final = [GroupKind(kind.group, kind.kind) for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS)]
-
-
-class Hooks(NamedTuple):
-    """The hooks of one chart for an event such as ``pre-install``, in the order in which they run."""
-
-    event: str
-    documents: Sequence[Document]
-
-    @property
-    def follow_chart(self) -> bool:
-        """Whether the hooks run after the ordinary objects of their chart."""
-        return self.event.startswith("post-")
+_ADMISSION: Final = "admissionregistration.k8s.io"
+_CRD: Final = ("apiextensions.k8s.io", "CustomResourceDefinition")
+_NAMESPACE: Final = ("", "Namespace")
+_FIRST_KINDS: Final = (
+    _CRD,
+    _NAMESPACE,
+    ("", "LimitRange"),
+    ("networking.k8s.io", "IngressClass"),
+    ("node.k8s.io", "RuntimeClass"),
+    ("scheduling.k8s.io", "PriorityClass"),
+    ("storage.k8s.io", "StorageClass"),
+)
 
 
-class Stage(NamedTuple):
-    """Some hooks, and the ``objects`` to apply before them."""
+class Part(NamedTuple):
+    """Some ordinary objects, and the hooks that run after them: those of one chart for an event such as pre-install."""
 
     objects: Sequence[Document]
-    hooks: Hooks
+    event: str = ""
+    hooks: Sequence[Document] = ()
 
 
-class Order(NamedTuple):
-    """The parts of an installation, from first to last."""
-
-    stages: Sequence[Stage] = ()
-    objects: Sequence[Document] = ()
-    webhooks: Sequence[Document] = ()
-    """The webhook configurations, if no pod runs a program. Only a command can serve them, and that starts last."""
-
-
-def arrange(objects: Sequence[Document], *, has_programs: bool, action: str = "install") -> Order:
-    """Return the parts of Helm's ``action``, ``install`` or ``upgrade``, for manifests in the order of their paths."""
-    webhooks: list[Document] = []
-    if not has_programs:
-        webhooks, objects = partition(objects, is_webhook_configuration)
-    stages = []
-    remaining = list(objects)
-    for origin, chart in grouped(filter(_events, objects), lambda hook: hook.origin).items():
+def divide_at_hooks(documents: Sequence[Document], action: str) -> Iterator[Part]:
+    """Yield the parts of Helm's ``action``, which is install or upgrade. The last part has no hooks."""
+    remaining = list(documents)
+    for chart, chart_hooks in grouped(filter(hook_events, documents), lambda hook: hook.origin).items():
         for event in (f"pre-{action}", f"post-{action}"):
-            if selected := [hook for hook in chart if event in _events(hook)]:
-                due = Hooks(event, sorted(selected, key=hooks.order))
-                early, remaining = _split_at_hooks(remaining, due)
-                stages.append(Stage(early, due))
-        remaining = [document for document in remaining if not (document.origin == origin and _events(document))]
-    lasting = [document for document in webhooks if not (_events(document) and hooks.is_temporary(document))]
-    return Order(stages, remaining, lasting)
+            due = sorted((hook for hook in chart_hooks if event in hook_events(hook)), key=hooks.order)
+            if due:
+                indexes = _indexes_before(due, event, remaining)
+                yield Part([remaining[index] for index in sorted(indexes)], event, due)
+                remaining = [document for index, document in enumerate(remaining) if index not in indexes]
+        remaining = [document for document in remaining if not (document.origin == chart and hook_events(document))]
+    yield Part(remaining)
 
 
-def in_path_order(inputs: Sequence[Input], paths: Sequence[str]) -> list[Input]:
-    """Sort manifests by the first of some paths that has them, and drop the copies within each path.
+def _indexes_before(due: Sequence[Document], event: str, remaining: Sequence[Document]) -> set[int]:
+    """Return the indexes of the ``remaining`` manifests that are applied before the ``due`` hooks of one chart.
 
-    Within a directory, charts with hooks come first, so that their policies check the other objects.
+    ``remaining`` still has the hooks of that chart and of the later ones.
     """
-    names = ["<stdin>" if path == STDIN else path for path in paths]
-    matches = [match for name in names for match in (name, *sorted(glob.glob(name, recursive=True)))]  # noqa: PTH207
-    roots = {root: index for index, root in enumerate(dict.fromkeys(Path(match).resolve() for match in matches))}
-    charts = {item.origin for _, item in inputs if isinstance(item, Document) and _events(item)}
+    chart = due[0].origin
+    ordinary = {index: document for index, document in enumerate(remaining) if not hook_events(document)}
 
-    @cache
-    def path_index(file: str, overlay: Overlay) -> int:
-        # The file of an overlay's object may be in a base, outside the path that was named.
-        entry_points = (
-            [] if overlay.is_plain else [Path(overlay.path, name) for name in (*KUSTOMIZATION_NAMES, "Chart.yaml")]
-        )
-        for place in map(Path.resolve, (*entry_points, Path(file), Path(file).parent)):
-            if indexes := [roots[root] for root in (place, *place.parents) if root in roots]:
-                return min(indexes)
-        return len(roots)
+    # The objects of earlier paths go first. The chart's own go between its pre and post hooks.
+    chart_end = max(index for index, document in enumerate(remaining) if document.origin == chart)
+    early = {index for index in ordinary if index <= chart_end}
+    if event.startswith("pre-"):
+        early = {index for index in early if ordinary[index].origin != chart}
 
-    def position(item: Input) -> tuple[int, bool]:
-        origin = item.document.origin if isinstance(item.document, Document) else PLAIN
-        return path_index(item.file, origin.overlay), origin not in charts
+    # CRDs move forward, apart from the templates of a chart with hooks, which must keep their place among those.
+    charts_with_hooks = {document.origin for document in remaining if hook_events(document)}
+    for index, document in ordinary.items():
+        if document.is_in_crds_directory or (is_crd(document) and document.origin not in charts_with_hooks):
+            early.add(index)
 
-    groups = grouped(sorted(inputs, key=position), position).values()
-    return [item for group in groups for item in Manifests(group).distinct()]
+    # A Namespace moves forward if it is needed. But Helm does not create a chart's own Namespace for its hooks.
+    object_namespaces = {identity.object_key(ordinary[index].value).namespace for index in early}
+    hook_namespaces = {identity.object_key(hook.value).namespace for hook in due}
+    for index, document in ordinary.items():
+        kind, _, name = identity.object_key(document.value)
+        if kind == _NAMESPACE and (name in object_namespaces or (name in hook_namespaces and document.origin != chart)):
+            early.add(index)
+
+    # A custom resource stays behind with its CRD, unless Helm would not wait either because one chart has both.
+    late_crds = [document for index, document in enumerate(remaining) if is_crd(document) and index not in early]
+    crd_origins = {identity.defined_kind(crd.value): crd.origin for crd in late_crds}
+    return {
+        index
+        for index in early
+        if crd_origins.get(identity.group_kind(ordinary[index].value)) in (None, ordinary[index].origin)
+    }
 
 
-def partition(
-    objects: Sequence[Document], predicate: Callable[[Document], bool]
-) -> tuple[list[Document], list[Document]]:
-    """Return the manifests that satisfy a predicate, and the others."""
-    groups = grouped(objects, predicate)
-    return groups.get(True, []), groups.get(False, [])
+def by_kind(documents: Sequence[Document], kube: KubeVersion) -> list[Document]:
+    """Sort objects so that each exists before those that it affects, in the order of ``crdkit validate``.
+
+    Admission policies come first, with their parameters. CRDs and Namespaces follow, then the objects that admission
+    plugins read, and then the others.
+    """
+    has_policies = any(_is_admission(document, "AdmissionPolicy", "AdmissionPolicyBinding") for document in documents)
+    policies = policy_indexes(documents, kube) if has_policies else []
+    others = [document for index, document in enumerate(documents) if index not in policies]
+    return [*(documents[index] for index in policies), *sorted(others, key=_rank)]
+
+
+def _rank(document: Document) -> int:
+    kind = identity.group_kind(document.value)
+    return _FIRST_KINDS.index(kind) if kind in _FIRST_KINDS else len(_FIRST_KINDS)
+
+
+def is_crd(document: Document) -> bool:
+    """Return whether a manifest is a CRD."""
+    return identity.group_kind(document.value) == _CRD
 
 
 def is_webhook_configuration(document: Document) -> bool:
     """Return whether a manifest makes the server call an admission webhook."""
-    return group_kind(document.value) in _WEBHOOK_KINDS
+    return _is_admission(document, "WebhookConfiguration")
 
 
-def _events(document: Document) -> set[str]:
-    """Return the events for which an object is a hook. Outside a chart, it is an ordinary object."""
-    return hooks.events(document) if document.origin.tool is Tool.CHART else set()
+def _is_admission(document: Document, *suffixes: str) -> bool:
+    group, kind = identity.group_kind(document.value)
+    return group == _ADMISSION and kind.endswith(suffixes)
 
 
-def _split_at_hooks(remaining: Sequence[Document], due: Hooks) -> tuple[list[Document], list[Document]]:
-    """Return the objects to apply before some hooks, and the other ``remaining`` manifests, which include all hooks."""
-    chart = due.documents[0].origin
-    unfinished = {document.origin for document in remaining if _events(document)}
-    end = max(index for index, document in enumerate(remaining) if document.origin == chart)
-    selected = {index for index in range(end + 1) if due.follow_chart or remaining[index].origin != chart}
-    # Helm does not create a chart's own Namespace for its hooks.
-    namespaces = {object_key(remaining[index].value).namespace for index in selected}
-    hook_namespaces = {object_key(hook.value).namespace for hook in due.documents}
-    late_kinds = {}
-    for index, document in enumerate(remaining):
-        key = object_key(document.value)
-        if key.group_kind == _NAMESPACE:
-            if key.name in namespaces or (key.name in hook_namespaces and document.origin != chart):
-                selected.add(index)
-        elif document.is_in_crds_directory or (is_crd(document.value) and document.origin not in unfinished):
-            selected.add(index)
-        elif is_crd(document.value) and (index not in selected or _events(document)):
-            late_kinds[defined_kind(document.value)] = document.origin
-    early = []
-    later = []
-    for index, document in enumerate(remaining):
-        waits_for_crd = late_kinds.get(group_kind(document.value)) not in (None, document.origin)
-        if index in selected and not _events(document) and not waits_for_crd:
-            early.append(document)
-        else:
-            later.append(document)
-    return early, later
+def partition(
+    documents: Sequence[Document], predicate: Callable[[Document], bool]
+) -> tuple[list[Document], list[Document]]:
+    """Return the manifests that satisfy a predicate, and the others."""
+    groups = grouped(documents, predicate)
+    return groups.get(True, []), groups.get(False, [])

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apiserver.trace.entries import Category
-from crdkit.checkers.report import escaping
+from crdkit.checkers.public import escaping
 from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
 from crdkit.testing.traces.controllers import NOT_SIMULATED
 from crdkit.testing.traces.facts import (

@@ -1,19 +1,20 @@
 """Gives a simulated cluster the objects that one from kind has: an administrator, a Node and its system pods."""
 
+from __future__ import annotations
+
 import time
-from contextlib import closing
-from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.auth.user import KUBEADM_ADMINS
 from crdkit.apiserver.resources.core.pod.validation.annotations import MIRROR_POD
-from crdkit.checkers.remote.client import Client
-from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.simulation.kubelet.nodes import CONTROL_PLANE_LABEL, NODE_NAME, default_labels
 from crdkit.simulation.objects import name_of, namespace_of
+
+if TYPE_CHECKING:
+    from crdkit.checkers.public import Client
 
 _NODES: Final = "/api/v1/nodes"
 _PROVIDER: Final = "kind://docker/"
@@ -21,11 +22,6 @@ _CONTROL_PLANE: Final = ("etcd", "kube-apiserver", "kube-controller-manager", "k
 _ADD_ONS: Final = ("kindnet", "kube-dns", "kube-proxy")
 _READY_SECONDS: Final = 30
 _POLL_SECONDS: Final = 0.02
-
-
-def connect(kubeconfig: Path) -> closing[Client]:
-    """Return a client for the current context of a kubeconfig, for use in a ``with`` statement."""
-    return closing(Client(load_context([kubeconfig])))
 
 
 def bind_administrator(client: Client) -> None:

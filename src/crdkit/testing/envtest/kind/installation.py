@@ -14,6 +14,7 @@ from crdkit.apiserver.auth.user import KUBEADM_ADMINS
 from crdkit.apiserver.directories import write_private
 from crdkit.apiserver.http.certificates import issue_client_certificate
 from crdkit.apiserver.settings import Settings
+from crdkit.checkers.public import connect
 from crdkit.testing.envtest.kind import cluster, program
 
 _PLUGIN: Final = "crdkit_fake_kind"
@@ -73,7 +74,7 @@ class StandIn:
 
 
 def _create_objects(kubeconfig: Path, name: str) -> None:
-    with cluster.connect(kubeconfig) as client:
+    with connect(kubeconfig) as client:
         cluster.bind_administrator(client)
         if warning := cluster.replace_node(client, name):
             program.warn(warning)

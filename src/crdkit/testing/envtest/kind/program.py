@@ -9,7 +9,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.directories import write_private
-from crdkit.checkers.remote.client import ApiError, Unreachable
+from crdkit.checkers.public import connect
 from crdkit.testing.envtest.kind import cluster
 
 DEFAULT_NAME: Final = "kind"
@@ -72,7 +72,7 @@ def _run(flags: argparse.Namespace) -> None:
         case ["get" | "export" | "load", *_] if current not in (name, ""):  # Suites may assume that a cluster exists.
             raise ValueError(f'no nodes found for cluster "{name}"')
         case ["get", "nodes"]:
-            with cluster.connect(flags.directory / ADMIN_KUBECONFIG) as client:
+            with connect(flags.directory / ADMIN_KUBECONFIG) as client:
                 print(*cluster.own_nodes(client), sep="\n")
         case ["get", "kubeconfig"]:
             print(json.encode(_kubeconfig(flags.directory, name)).decode())
@@ -94,7 +94,7 @@ def _create_cluster(flags: argparse.Namespace, config: JsonObject, name: str, ku
     if not state.exists():
         warn("this cluster still has the objects of the deleted one")
     add_context(flags.directory, name, kubeconfig)
-    with cluster.connect(flags.directory / ADMIN_KUBECONFIG) as client:
+    with connect(flags.directory / ADMIN_KUBECONFIG) as client:
         if warning := cluster.replace_node(client, name):
             warn(warning)
     state.write_text(name)
@@ -108,5 +108,5 @@ if __name__ == "__main__":
         parser.add_argument(*option.split(), action="store_true" if option in _SWITCHES else "store")
     try:
         _run(parser.parse_intermixed_args(sys.argv[2:], argparse.Namespace(directory=Path(sys.argv[1]))))
-    except (ValueError, OSError, ApiError, Unreachable) as error:
+    except (ValueError, OSError) as error:
         sys.exit(f"ERROR: crdkit's kind: {error}")

@@ -10,9 +10,10 @@ import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.explore.runs.installation import Installation
 from crdkit.testing import Rejected, manifests
-from crdkit.testing.installation.supervised import SupervisedInstaller
 from crdkit.testing.monitor import MonitoredServer
+from crdkit.testing.server import backend_of
 from tests.support.checkers.hooks import CART, CRD, JOB, SECRET, chart, hook, job
 from tests.support.checkers.repository import config_map, obj, write
 from tests.support.programs import needs_helm
@@ -49,8 +50,14 @@ def read(*sources: Any) -> list[Any]:
     return manifests.read(sources, ReadOptions, strict=True) if sources else []
 
 
-def installer(server: MonitoredServer, *setup: Any, supervisor: Supervisor | None = None) -> SupervisedInstaller:
-    return SupervisedInstaller(server.prepare(read(*setup), ()), supervisor or Supervisor())
+def prepare(server: MonitoredServer, *setup: Any) -> Installation:
+    installation = Installation(backend_of(server))
+    installation.prepare(read(*setup), ())
+    return installation
+
+
+def installer(server: MonitoredServer, *setup: Any, supervisor: Supervisor | None = None) -> Installation:
+    return prepare(server, *setup).for_run(supervisor or Supervisor())
 
 
 def names(server: MonitoredServer, kind: str) -> list[str]:
@@ -86,10 +93,10 @@ def test_an_invalid_object_does_not_hide_a_failed_webhook(server: MonitoredServe
 
 
 def test_dropped_fields_are_removed_in_every_run(server: MonitoredServer) -> None:
-    prepared = server.prepare(read(config_map("a", first="1")), ())
+    prepared = prepare(server, config_map("a", first="1"))
     server.checkpoint()
     for _ in range(2):
-        installation = SupervisedInstaller(prepared, Supervisor())
+        installation = prepared.for_run(Supervisor())
         installation.apply([config_map("a", second="2")])
         installation.apply([config_map("a", third="3")])
         assert server.get("ConfigMap", "a")["data"] == {"third": "3"}

@@ -1,0 +1,71 @@
+"""`Server.apply` runs the hooks of charts, and loads no more than its input needs."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from crdkit.testing import Rejected, Server
+from tests.support.checkers.hooks import ACCOUNT, CART, CRD, JOB, SECRET, annotated, chart, hook, job, pod
+from tests.support.checkers.repository import obj, write
+from tests.support.programs import needs_helm
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(autouse=True)
+def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+@needs_helm
+def test_a_hook_that_needs_a_later_object_is_rejected_and_nothing_is_applied(apiserver: Server) -> None:
+    write(chart("c", ACCOUNT, SECRET, hook(JOB)))
+    with pytest.raises(
+        Rejected, match=r"all\.yaml:\d+: Job .*hook needs ServiceAccount shop, which does not exist yet"
+    ):
+        apiserver.apply("c")
+    assert apiserver.list("Secret") == []
+
+
+@needs_helm
+def test_hooks_complete_and_are_deleted_in_the_given_namespace() -> None:
+    write(
+        chart(
+            "c", SECRET, hook(job("kept"), "post-install"), hook(JOB, policy="hook-succeeded"), hook(ACCOUNT, weight=-1)
+        )
+    )
+    with Server(simulate=True) as server:
+        for _ in ("install", "again"):
+            applied = server.apply(["c", obj("Namespace", "sky")], namespace="sky")
+            assert [item["kind"] for item in applied] == ["Namespace", "ServiceAccount", "Job", "Secret", "Job"]
+            (kept,) = server.list("Job", namespace="sky")
+            assert (kept["metadata"]["uid"], kept["status"]["succeeded"]) == (applied[-1]["metadata"]["uid"], 1)
+
+
+@needs_helm
+def test_a_failed_hook_ends_the_installation() -> None:
+    write(chart("c", SECRET, hook(annotated(pod(), {"crdkit/simulate": "fail"}))))
+    with Server(simulate=True) as server:
+        with pytest.raises(Rejected, match="the pre-install hook Pod default/prepare has failed"):
+            server.apply("c")
+        assert server.list("Secret") == []
+
+
+def test_plain_files_load_no_renderer_and_no_checker() -> None:
+    write({"crds/a.yaml": CRD, "cart.yaml": CART})
+    script = """import sys, crdkit.testing
+with crdkit.testing.Server() as server:
+    server.apply("crds")
+    server.checkpoint()
+    server.apply("cart.yaml")
+print(*sys.modules)"""
+    modules = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True).stdout.split()
+    heavy = ("manifests.renderers.helm", "manifests.renderers.kustomize", "validate", "remote")
+    assert "crdkit.checkers.manifests.loading" in modules
+    assert [
+        name for name in modules if name.removeprefix("crdkit.checkers.").startswith(heavy) and "crdkit" in name
+    ] == []
