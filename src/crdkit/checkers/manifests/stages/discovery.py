@@ -31,7 +31,7 @@ def discover(tree: Tree) -> Builds:
         return Builds([plain.plan(tree, path) for path in paths if plain.accept(tree, path)], [])
     charts = None
     if any(path.name == files.CHART for path in paths):
-        from crdkit.checkers.manifests.renderers.helm.standalone import find_charts, plan_charts
+        from crdkit.checkers.manifests.renderers.helm.discovery import find_charts, plan_charts
 
         charts = find_charts(tree, paths)
         paths = [path for path in paths if path not in charts.files]
@@ -41,7 +41,7 @@ def discover(tree: Tree) -> Builds:
     written = tree.objects(*paths)
     kustomize_builds: list[Build] = []
     if any(path.name in files.KUSTOMIZATION_NAMES for path in paths):
-        from crdkit.checkers.manifests.renderers.kustomize.standalone import find_kustomizations, plan_kustomizations
+        from crdkit.checkers.manifests.renderers.kustomize.discovery import find_kustomizations, plan_kustomizations
 
         kustomizations = find_kustomizations(tree, paths)
         kustomize_builds = list(plan_kustomizations(tree, kustomizations, written))
