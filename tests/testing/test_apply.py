@@ -109,3 +109,9 @@ def test_rejects_kinds_that_are_not_served(server: Server) -> None:
 def test_rejects_a_crd_whose_names_conflict(server: Server) -> None:
     with pytest.raises(Rejected, match=r'CRD gliders.example.com: "KiteList" is already in use'):
         server.apply(CRD.replace("kites", "gliders"))
+
+
+def test_a_test_hook_is_left_out_of_a_file_but_not_of_a_dictionary(apiserver: Server, tmp_path: Path) -> None:
+    hook = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "annotations": {"helm.sh/hook": "test"}}}
+    (tmp_path / "all.yaml").write_text(json.dumps(hook) + json.dumps(hook | {"metadata": {"name": "b"}}))
+    assert [obj["metadata"]["name"] for obj in apiserver.apply([tmp_path / "all.yaml", hook])] == ["b", "a"]

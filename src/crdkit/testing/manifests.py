@@ -39,8 +39,8 @@ def _documents(manifest: Manifest, reading: Callable[[], options.ReadOptions]) -
     elif isinstance(manifest, str) and (not manifest or "\n" in manifest or manifest.lstrip().startswith("{")):
         yield from parse(textwrap.dedent(manifest).encode(), "<string>")
     elif isinstance(manifest, str | os.PathLike):
-        found = list(filter(hooks.is_installed, load(os.fspath(manifest), reading())))
-        if not found:
+        found = load(os.fspath(manifest), reading())
+        if not any(map(hooks.is_installed, found)):
             raise ManifestError(f"no objects to apply in {os.fspath(manifest)}")
         yield from found
     else:

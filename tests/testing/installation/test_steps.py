@@ -97,8 +97,8 @@ def test_an_upgrade_runs_only_its_own_hooks() -> None:
     assert steps(documents, action="upgrade") == ["CustomResourceDefinition", "Secret"]
 
 
-def test_outside_a_chart_an_install_hook_is_an_ordinary_object() -> None:
-    assert steps(plain(SECRET, hook(JOB), hook(ACCOUNT, "pre-delete"))) == ["Secret Job"]
+def test_outside_a_chart_a_hook_is_an_ordinary_object() -> None:
+    assert steps(plain(SECRET, hook(JOB), hook(ACCOUNT, "pre-delete"))) == ["Secret Job ServiceAccount"]
 
 
 def test_a_hook_that_needs_a_later_object_fails_before_anything_is_applied() -> None:

@@ -21,8 +21,10 @@ from crdkit.checkers.manifests.result import Manifests
 def in_path_order(inputs: Sequence[Input], paths: Sequence[str]) -> list[Input]:
     """Sort manifests by the first of some paths that has them, and drop the copies within each path.
 
-    Within a directory, charts with hooks come first, so that their policies check the other objects.
+    Within a directory, charts with hooks come first, so that their policies check the other objects. Outside a chart,
+    a hook for a test, an upgrade or a deletion is dropped: it is in the saved output of ``helm template``.
     """
+    inputs = list(filter(_may_be_installed, inputs))
     names = ["<stdin>" if path == STDIN else path for path in paths]
     matches = [match for name in names for match in (name, *sorted(glob.glob(name, recursive=True)))]  # noqa: PTH207
     roots = {root: index for index, root in enumerate(dict.fromkeys(Path(match).resolve() for match in matches))}
@@ -43,3 +45,8 @@ def in_path_order(inputs: Sequence[Input], paths: Sequence[str]) -> list[Input]:
 
     groups = grouped(sorted(inputs, key=position), position).values()
     return [item for group in groups for item in Manifests(group).distinct()]
+
+
+def _may_be_installed(item: Input) -> bool:
+    document = item.document
+    return not isinstance(document, Document) or document.origin.tool is Tool.CHART or hooks.is_installed(document)

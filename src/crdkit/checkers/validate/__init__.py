@@ -23,6 +23,6 @@ These terms are used throughout:
 - An *assumption* is something that rendering had to make up or could not know, such as a Helm value that a chart
   requires from its user. An error that may depend on an assumption is reported as a warning.
 
-No controller runs and no webhook is called, so nothing that those would do or reject is found. `applier` reuses the
-plan and the runner to load manifests into the running server of ``crdkit run`` and ``crdkit ui``.
+No controller runs and no webhook is called, so nothing that those would do or reject is found. `applier` is not part of
+this: it sends manifests to the running server of ``crdkit run``, ``crdkit ui`` and ``crdkit explore``.
 """

@@ -79,7 +79,7 @@ def to_steps(
     if action == "install" and any(map(hook_events, documents)):
         for document, message in hook_errors(documents, kube):
             steps.append(Fail(document, f"{identity.display_name(document.value)}: {message}"))
-    installed = list(filter(hooks.is_installed, documents))
+    installed = [document for document in documents if not hook_events(document) or hooks.is_installed(document)]
     unserved: list[Document] = []
     if not (programs or has_webhook_servers):
         unserved, installed = partition(installed, is_webhook_configuration)

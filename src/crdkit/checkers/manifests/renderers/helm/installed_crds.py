@@ -66,8 +66,8 @@ def _may_look_up_crds(command: Command) -> bool:
 def with_crds(tree: Tree, command: Command, crds: Sequence[Document]) -> Command:
     """Return a command in which ``lookup`` and ``.Capabilities.APIVersions`` find some CRDs."""
     if _may_look_up_crds(command):
-        owner = _release_annotations(tree, command)
-        found = {string_at(crd.value, "metadata", "name"): _as_installed(crd, owner) for crd in crds}
+        release = _release_annotations(tree, command)
+        found = {string_at(crd.value, "metadata", "name"): _as_installed(crd, release) for crd in crds}
         definition = _LOOKUP_TEMPLATE % base64.b64encode(json.encode(found))
         command = command.with_templates(redirect_lookups).with_files({"templates/_crdkit_lookup.tpl": definition})
     apis: set[str] = set()
@@ -116,10 +116,10 @@ def _release_annotations(tree: Tree, command: Command) -> JsonObject:
     return mapping_at(rendered[0].value, "metadata", "annotations") if isinstance(rendered, list) and rendered else {}
 
 
-def _as_installed(crd: Document, owner: JsonObject) -> JsonObject:
+def _as_installed(crd: Document, release: JsonObject) -> JsonObject:
     """Return a CRD as ``lookup`` would find it, with a status and the server's metadata, but without `_LARGE_FIELDS`.
 
-    If a release manages the CRD, it gets the annotations in ``owner``, as if this release had installed it.
+    If a release manages the CRD, it gets the annotations in ``release``, as if this release had installed it.
     """
     installed: JsonObject = without(crd.value, lambda name, _: name in _LARGE_FIELDS)
     if not items_at(installed, "status", "storedVersions"):
@@ -133,7 +133,7 @@ def _as_installed(crd: Document, owner: JsonObject) -> JsonObject:
         is_in_release = RELEASE_NAME in annotations
     if not is_in_release:
         return installed
-    ownership = {"labels": mapping_at(metadata, "labels") | {MANAGED_BY: "Helm"}, "annotations": annotations | owner}
+    ownership = {"labels": mapping_at(metadata, "labels") | {MANAGED_BY: "Helm"}, "annotations": annotations | release}
     return installed | {"metadata": metadata | ownership}
 
 
