@@ -19,7 +19,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests import documents, hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.files import KUSTOMIZATION_NAMES
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
@@ -410,7 +410,8 @@ def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Con
 
 def _read_objects(value: Any, directory: Path, reading: ReadOptions) -> list[JsonObject]:
     """Return the objects of a step in the order in which they are applied. They are deleted in the reverse order."""
-    return _values(by_kind(read(value, directory, reading), reading.kube))
+    objects = [item for item in read(value, directory, reading) if not item.template or hooks.is_installed(item)]
+    return _values(by_kind(objects, reading.kube))
 
 
 def _condition(kind: str, name: str, namespace: str, expression: str) -> Condition:
