@@ -236,6 +236,18 @@ def test_only_an_install_by_helm_4_applies_an_existing_crd(each_helm: Path, is_i
     assert_agreement(each_helm, error, ["--helm-option=--name-template=web"])
 
 
+def test_installed_crd_gets_a_warning_only_if_its_versions_differ(each_helm: Path) -> None:
+    prepare(Case([config_map("a")], [], [config_map("a")]), each_helm)
+    crd = make_crd()
+    write({"chart/crds/a.yaml": crd})
+    kubectl("apply -f chart/crds/a.yaml")
+    assert validate("chart", "--against=cluster:")["findings"] == []
+    crd["spec"]["versions"][0]["deprecated"] = True
+    write({"chart/crds/a.yaml": crd})
+    (finding,) = validate("chart", "--against=cluster:")["findings"]
+    assert "Helm does not upgrade" in finding["message"]
+
+
 def test_ownership_can_be_taken(each_helm: Path) -> None:
     prepare(CASES["install-over-an-object"], each_helm)
     assert_agreement(each_helm, "", ["--helm-option=--take-ownership"], ["--take-ownership"])

@@ -21,6 +21,7 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
+from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster, validates_spec
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
@@ -163,7 +164,9 @@ class Runner:
             result = replace(result, errors=[])
         self._add_findings(step, placeholders.Outcome(result), {}, report)
         self._add_advice(step, result, report)
-        if old.value.get("spec") != step.document.value.get("spec") and not old.is_stored:
+        # The rest of the spec has defaults, by which a CRD from a cluster always differs from its manifest.
+        has_changed = value_at(old.value, "spec", "versions") != value_at(step.document.value, "spec", "versions")
+        if has_changed and not old.is_stored:
             message = "Helm does not upgrade the CRDs in crds/, so the existing one stays"
             report.findings.append(replace(step.finding(ROOT, message), can_fail=False))
 
