@@ -6,6 +6,7 @@ import pytest
 
 from crdkit.simulation.programs.sandboxes.variables import expand, service_variables, with_machine_variables
 from crdkit.testing import Server
+from tests.support.programs import require_user_namespaces
 from tests.support.simulation.programs import container_status, output, pod, resource, service, shell
 
 
@@ -65,6 +66,21 @@ def test_services_of_the_namespace_have_variables(cluster: Server, has_links: bo
 @pytest.mark.slow
 def test_first_word_of_the_command_is_in_a_variable(cluster: Server) -> None:
     assert output(cluster, pod(shell("echo $CRDKIT_COMMAND", command=["/bin/webhook"]))) == "/bin/webhook\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("program", "command", "expected"),
+    [
+        ("echo program", ["/bin/bash", "-e", "-c", "echo script"], "program\n"),
+        ("echo program", ["/manager", "-c", "file"], "program -c file\n"),
+        ("/bin/sh", ["bash", "-ec", "echo script"], "script\n"),
+    ],
+)
+def test_a_shell_script_is_replaced_unless_the_program_is_a_shell(program: str, command: list, expected: str) -> None:
+    require_user_namespaces()
+    with Server(simulate=True, exec={"app": program}) as server:
+        assert output(server, pod({"name": "main", "image": "app", "command": command})) == expected
 
 
 @pytest.mark.slow

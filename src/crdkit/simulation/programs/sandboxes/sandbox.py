@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import tempfile
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from functools import partial
+from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
@@ -103,6 +105,8 @@ class Sandbox(ABC):
         variables = sources.variables(container, self._api_variables())
         entry_point, *command_arguments = container.get("command") or [""]
         words = [*command_arguments, *container.get("args", ())]
+        if _is_shell_script(entry_point, words) and not _has_shell(program):
+            words = []  # The script only starts the program that is replaced, which would reject -c.
         arguments = [sources.counted(expand(word, variables)) for word in words]
         mounts = mounts_of(container, self.volumes.by_name, variables)
         variables.setdefault("HOSTNAME", self.hostname)
@@ -146,3 +150,15 @@ class Sandbox(ABC):
         await self._machine.close()
         await asyncio.to_thread(remove, self._temporary)
         self.volumes = PodVolumes(self.directory / "volumes")  # This frees the contents of the files.
+
+
+def _is_shell_script(entry_point: str, arguments: Sequence[str]) -> bool:
+    """Return whether a container runs a script as in ``sh -c SCRIPT`` or ``bash -e -c SCRIPT``."""
+    flags = takewhile(lambda argument: argument.startswith("-"), arguments)
+    return _has_shell([entry_point]) and any(re.fullmatch("-[a-z]*c[a-z]*", flag) for flag in flags)
+
+
+def _has_shell(command: Sequence[str]) -> bool:
+    """Return whether a command ends with a shell, apart from its flags, and so can run a container's script."""
+    words = [word for word in command if not word.startswith("-")]
+    return bool(words) and words[-1].rpartition("/")[2] in ("sh", "ash", "bash", "dash")
