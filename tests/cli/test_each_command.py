@@ -19,7 +19,6 @@ from scripts.support.crds import build_crd
 from scripts.support.server_process import get, server_process
 from tests.support.cli.commands import crdkit
 from tests.support.console.ui_process import ui_process
-from tests.support.explore.kites import RECORDINGS
 from tests.support.testing.control_plane import ControlPlane
 
 OFFLINE_COMMANDS = {
@@ -29,7 +28,6 @@ OFFLINE_COMMANDS = {
     "test": ("passing.test.yaml", 0, "1 passed"),
     "cel": ("'6 * 7'", 0, "42"),
     "cost": ("costly.yaml", 1, "(rejected)"),
-    "explore": (shlex.quote(f"--load={RECORDINGS / 'leaks.json.gz'}"), 0, "Namespace leak exists"),
     "generate sample": ("old.yaml", 0, "kind: Kite"),
     "generate schema": ("old.yaml", 0, "Wrote 4 schemas"),
     "versions test": ("versions.yaml", 0, "0 errors"),
@@ -39,7 +37,7 @@ OFFLINE_COMMANDS = {
 }
 """The arguments, the exit status and a part of the output of each command that needs no server."""
 SERVER_COMMANDS = {
-    *("serve", "run", "envtest", "ui", "versions migrate-storage"),
+    *("serve", "run", "envtest", "ui", "explore", "versions migrate-storage"),
     *("storage backup", "storage restore", "storage repair"),
 }
 

@@ -118,7 +118,7 @@ def test_a_correct_operator_passes(scenario: Path) -> None:
 
 
 def test_an_error_is_printed_when_it_is_confirmed_and_ctrl_c_keeps_it() -> None:
-    command = [*CRDKIT, "explore", *arguments("panics", "--only=faults", "--jobs=1", "--save=traces")]
+    command = [*CRDKIT, "explore", *arguments("panics", "--only=faults", "--jobs=1")]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
         announcement = next(line for line in process.stderr if line.startswith("Found"))
         process.send_signal(signal.SIGINT)
@@ -127,7 +127,7 @@ def test_an_error_is_printed_when_it_is_confirmed_and_ctrl_c_keeps_it() -> None:
     assert re.fullmatch(f"Found an error: {title}", announcement)
     assert re.search(f"Error 1: {title}", report)
     assert (process.returncode, "not tried" in summary) == (130, True)
-    assert run_explore("--load=traces").stdout == report
+    assert "--time-limit" not in summary
 
 
 def test_a_hot_loop_is_a_finding_without_a_fault(scenario: Path) -> None:
@@ -181,7 +181,8 @@ def test_without_a_write_there_is_nothing_to_explore(scenario: Path, bug: str, s
     scenario.write_text(SCENARIO)
     result = explore(bug, "--recovery-timeout=30s")
     assert (result.returncode, message in result.stdout) == (status, True), result.stdout + result.stderr
-    assert "the operator has done nothing for the samples" in result.stderr
+    problem = "has done nothing for the samples" if bug == "idle" else "creates no object for the samples, and fails"
+    assert problem in result.stderr
 
 
 def test_an_exec_needs_a_rule(scenario: Path) -> None:
@@ -210,7 +211,7 @@ def test_the_death_of_a_worker_keeps_the_other_results(scenario: Path) -> None:
     [
         (["--exec=a=true"], "remove those"),
         (["--upgrade-from-program=a", "--upgrade-from-program=b", "--", "c"], "only once"),
-        (["--save=absent/traces", "--", "c"], "No such file"),
+        (["--write-baseline=absent/known", "--", "c"], "No such file"),
     ],
 )
 def test_settings_that_cannot_work_are_rejected(scenario: Path, options: list[str], message: str) -> None:
@@ -274,6 +275,20 @@ def test_a_signal_during_a_hanging_hook_leaves_nothing_behind(
         wait_until(lambda: not any(map(is_alive, descendants)), seconds=30)
         _, errors = process.communicate()
     assert (process.returncode, errors, list(temporary.iterdir())) == (130, b"", [])
+
+
+@pytest.mark.parametrize("has_worker", [False, True])
+def test_ctrl_c_during_the_start_of_the_workers_prints_no_traceback(has_worker: bool) -> None:
+    def has_started() -> bool:
+        descendants = psutil.Process(process.pid).children(recursive=True)
+        return sum("forkserver" in " ".join(child.cmdline()) for child in descendants) > int(has_worker)
+
+    command = [*CRDKIT, "explore", *arguments("none")]
+    with subprocess.Popen(command, stderr=subprocess.PIPE, start_new_session=True) as process:
+        wait_until(has_started, seconds=60)
+        os.killpg(process.pid, signal.SIGINT)
+        _, errors = process.communicate()
+    assert (process.returncode, errors) == (130, b"")
 
 
 def is_alive(process: psutil.Process) -> bool:

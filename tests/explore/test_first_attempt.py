@@ -19,12 +19,6 @@ pytestmark = [
     pytest.mark.slow,
 ]
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("small_operator.py")))
-STOPPED_AT_SECOND_ALTERNATIVE = """
-from unittest.mock import DEFAULT, Mock
-from crdkit.cli import exploration, main
-exploration._run = Mock(wraps=exploration._run, side_effect=[DEFAULT, KeyboardInterrupt])
-main.main()
-"""
 
 
 @pytest.fixture(autouse=True)
@@ -51,7 +45,6 @@ def test_an_operator_that_writes_only_a_status_is_explored_and_its_finding_can_b
     result = explore("status", "--only=edits:Kite/a:set", "--ignore=edits:*:spec.*o*")
     for report in (result.stdout, replay(result.stdout).stdout):
         assert "differs from a fresh install in status.conditions[Ready].observedGeneration." in report
-        assert "  Conditions:\n    Kite.example.com default/a: Ready=False\n" in report
 
 
 @pytest.mark.parametrize(
@@ -84,30 +77,22 @@ def test_edits_that_affect_each_other_are_not_blamed() -> None:
     assert result.stderr.endswith("edits: 5 passed\n0 errors, 0 warnings\n")
 
 
-def test_samples_with_the_same_name_are_explored_apart() -> None:
-    Path("kite.yaml").write_text("".join(kite(annotations={"serviceName": name}) for name in ("a.b", "a", "c.d")))
-    result = explore("service", "--only=reference", "--save=traces", "--html=report.html", "--ignore=Service */c.d")
-    title = "Error 1 in alternative 1: In a fresh install, the server rejects a write to Service default/a.b."
-    assert (result.returncode, title in result.stdout) == (1, True), result.stdout + result.stderr
-    assert "Alternative 2 of 3 (kite.yaml:4)\nReference runs:" in result.stderr
-    assert sorted(map(str, Path().glob("*.html"))) == ["report-1.html", "report-2.html", "report-3.html"]
-    replayed = replay(result.stdout)
-    assert (title in replayed.stdout, "Alternative 2" in replayed.stderr) == (True, False)
-    details = json.loads(run_explore("--load=traces", "--output=json").stdout)["alternatives"]
-    assert [len(alternative["groups"]) for alternative in details] == [1, 0, 1]
-    run_explore("--load=traces", "--write-baseline=accepted.json")
-    guarded = run_explore("--load=traces", "--baseline=accepted.json")
-    assert re.findall(r"(\d) differences? accepted, 0 no longer found", guarded.stderr) == ["1", "0", "1"]
+def test_a_sample_with_the_name_of_an_earlier_one_is_not_checked() -> None:
+    Path("kite.yaml").write_text(kite() + kite(lines=2))
+    result = explore("status", "--only=reference", "--fail-on=unchecked")
+    assert result.returncode == 1, result.stderr
+    assert "Not checked:\n  kite.yaml:4, since kite.yaml has a sample with the same name." in result.stdout
 
 
-def test_alternatives_that_never_ran_do_not_pass_when_the_traces_are_loaded() -> None:
-    Path("kite.yaml").write_text(kite() + kite(lines=2) + kite(lines=3))
-    arguments = ["explore", "crd.yaml", "kite.yaml", "--only=reference", "--save=traces", "--", *OPERATOR, "status"]
-    assert subprocess.call([sys.executable, "-c", STOPPED_AT_SECOND_ALTERNATIVE, *arguments]) == 130
-    result = run_explore("--load=traces")
-    assert result.returncode == 2
-    assert "not checked: Alternative 2 of 3" in result.stderr
-    assert "Alternative 3 of 3 (kite.yaml:6), since the runs were stopped" in result.stdout + result.stderr
+def test_a_failed_handler_ends_the_exploration_before_its_retry() -> None:
+    operator = [sys.executable, "-m", "kopf", "run", "-A", "--standalone", Path(__file__).with_name("kopf_operator.py")]
+    result = run_explore("crd.yaml", "kite.yaml", "--recovery-timeout=1h", "--", *operator)
+    assert result.returncode == 1, result.stdout + result.stderr
+    assert result.stdout.count("In a fresh install") == 1
+    assert "KeyError in create (kopf_operator.py:14): 'KITE_WIND'" in result.stdout
+    assert "kopf reports: Handler 'create' failed with an exception" in result.stderr
+    assert re.search(r"Waited for:\n.* Kite default/a: the test waited .* after step 1 ", result.stderr)
+    assert re.search(r"\nTrace: crdkit ui .* --test Reference\n$", result.stderr)
 
 
 def test_the_first_message_names_everything_that_is_missing() -> None:
@@ -126,13 +111,6 @@ def test_a_crash_hides_no_other_problem() -> None:
     result = run_explore("crd.yaml", "kite.yaml", "--recovery-timeout=2s", "--", *KITE_OPERATOR, "crashes")
     problems = result.stderr.partition("does not work:")[2].partition("What the API server saw:")[0]
     assert [text for text in ("status 3", "spec.color", "no CRD for Kite.example.org") if text not in problems] == []
-
-
-def test_an_alternative_that_was_left_out_is_no_pass() -> None:
-    Path("kite.yaml").write_text(kite(color="red") + kite())
-    result = explore("count", "--only=edits:Kite/a:remove:spec.color", "--save=traces")
-    assert run_explore("--load=traces").returncode == 2
-    assert (result.returncode, "not checked: Alternative 2 of 2" in result.stderr) == (2, True), result.stderr
 
 
 def test_crdkit_imports_nothing_from_the_working_directory_but_the_operator_may(

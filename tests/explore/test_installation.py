@@ -45,7 +45,7 @@ def files(*contents: list[Manifest]) -> list[str]:
 @contextmanager
 def new_run(paths: list[str], script: str = "") -> Iterator[Run]:
     """Provide a run whose operator is a script, or else the programs in its pods."""
-    (scenario,) = load(paths, ReadOptions())
+    scenario = load(paths, ReadOptions())
     if script:
         setup = Setup(scenario, Release(scenario.setup, ["sh", "-c", script]))
     else:
@@ -79,7 +79,7 @@ def follow(run: Run, *steps: int) -> set[str]:
     ],
 )
 def test_samples_are_recognized_without_their_crd(contents: list[list[Manifest]], kinds: list[str]) -> None:
-    assert [sample["kind"] for sample in load(files(*contents), ReadOptions())[0].steps[1].applied] == kinds
+    assert [sample["kind"] for sample in load(files(*contents), ReadOptions()).steps[1].applied] == kinds
 
 
 @pytest.mark.slow

@@ -25,7 +25,7 @@ def test_a_worker_that_is_starting_ends_by_itself(
     monkeypatch.setattr(pool, "_STOP_SECONDS", 100)
     file = tmp_path / "scenario.yaml"
     file.write_text("steps: [apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}]")
-    (scenario,) = load([str(file)], ReadOptions())
+    scenario = load([str(file)], ReadOptions())
     workers = pool.Pool(Setup(scenario=scenario, release=Release(scenario.setup, ["sleep", "600"])))
     workers.start(Job([ReferenceRun(0)]))
     (worker,) = workers.busy

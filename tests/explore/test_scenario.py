@@ -16,7 +16,7 @@ from tests.support.testing.kites import CRD, KITE
 
 def read(tmp_path: Path, text: str) -> Scenario:
     (tmp_path / "scenario.yaml").write_text(text)
-    return load([str(tmp_path / "scenario.yaml")], ReadOptions())[0]
+    return load([str(tmp_path / "scenario.yaml")], ReadOptions())
 
 
 def test_manifests_are_applied_and_deleted(tmp_path: Path) -> None:
@@ -36,7 +36,7 @@ def test_files_that_a_kustomization_omits_are_no_samples(tmp_path: Path, has_kus
     (tmp_path / "samples/b.yaml").write_text(KITE.replace("name: a", "name: b"))
     if has_kustomization:
         (tmp_path / "samples/kustomization.yaml").write_text("resources: [a.yaml]")
-    (scenario,) = load([str(tmp_path / "crd.yaml"), str(tmp_path / "samples")], ReadOptions())
+    scenario = load([str(tmp_path / "crd.yaml"), str(tmp_path / "samples")], ReadOptions())
     assert [obj["metadata"]["name"] for obj in scenario.steps[1].applied] == names
 
 
@@ -45,7 +45,7 @@ def test_the_paths_with_custom_resources_but_no_crd_have_the_samples(tmp_path: P
     texts = {"new": f"{CRD}---{KITE}{secret('new')}", "old": CRD + secret("old"), "shared": secret("shared")}
     for name, text in (texts | {"samples": KITE.replace("name: a", "name: b") + secret("sample")}).items():
         (tmp_path / f"{name}.yaml").write_text(text)
-    (scenario,) = load([str(tmp_path / f"{name}.yaml") for name in ("new", "shared", "samples")], ReadOptions())
+    scenario = load([str(tmp_path / f"{name}.yaml") for name in ("new", "shared", "samples")], ReadOptions())
     previous = previous_setup(scenario, [str(tmp_path / "old.yaml")], ReadOptions())
     assert [
         [obj["metadata"]["name"] for obj in each]
@@ -55,6 +55,16 @@ def test_the_paths_with_custom_resources_but_no_crd_have_the_samples(tmp_path: P
         ["b", "sample"],
         ["shared", "kites.example.com", "old"],
     ]
+
+
+def test_of_samples_with_one_name_the_first_is_applied_and_the_others_are_named(tmp_path: Path) -> None:
+    (tmp_path / "crd.yaml").write_text(CRD)
+    for name, text in {"a": KITE, "b": KITE, "c": KITE.replace("name: a", "name: a, labels: {a: b}")}.items():
+        (tmp_path / f"{name}.yaml").write_text(text)
+    scenario = load([str(tmp_path / f"{name}.yaml") for name in ("crd", "a", "b", "c")], ReadOptions())
+    assert ["labels" in obj["metadata"] for obj in scenario.steps[1].applied] == [False]
+    (omission,) = scenario.omissions
+    assert re.fullmatch(r"\S*c\.yaml:\d, since \S*a\.yaml has a sample with the same name.*", omission)
 
 
 def test_several_scenarios_are_rejected(tmp_path: Path) -> None:

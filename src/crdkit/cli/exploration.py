@@ -1,4 +1,4 @@
-"""Makes the runs of ``crdkit explore`` from its options, for one alternative at a time."""
+"""Makes the runs of ``crdkit explore`` from its options."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from collections.abc import Sequence
 from contextlib import closing
 from functools import partial
 from pathlib import Path
-from typing import Final
 
 import click
 
@@ -17,12 +16,11 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.report.baseline import Baseline
 from crdkit.cli import options, reporting
 from crdkit.explore.explorer import Explorer, Jobs
 from crdkit.explore.report import text
 from crdkit.explore.runs.setup import Setup, Timing, previous_pods
-from crdkit.explore.scenario import ExploreError, Release, Scenario, load, previous_setup
+from crdkit.explore.scenario import Release, Scenario, load, previous_setup
 from crdkit.explore.traces import CHECKS
 from crdkit.explore.traces.histories import normalized_id
 from crdkit.explore.traces.trace import Exploration, StepOutline
@@ -34,9 +32,6 @@ from crdkit.simulation.supervision.command import forwarded_signals
 from crdkit.simulation.supervision.runtime import isolation_error
 from crdkit.system import SYSTEM
 
-_MIN_TIMEOUTS: Final = 4
-"""The time that an exploration needs to confirm a finding, in recovery timeouts."""
-
 
 @record(frozen=False)
 class RunOptions:
@@ -46,7 +41,6 @@ class RunOptions:
     reading: ReadOptions
     command: list[str]
     only: tuple[str, ...]
-    alternative: int | None
     commands: tuple[str, ...]
     routes: tuple[str, ...]
     upgrade_from: tuple[str, ...]
@@ -60,72 +54,34 @@ class RunOptions:
     """The options that a replay needs, as the user wrote them."""
 
 
-def explore_alternatives(
-    run_options: RunOptions, ignore: list[str], disabled: frozenset[str], baseline: reporting.BaselineFiles
-) -> tuple[list[Evaluator], bool]:
-    """Return an evaluator with the traces of each alternative, and whether the user has stopped the runs.
+def explore(
+    given: RunOptions, ignore: list[str], disabled: frozenset[str], baseline: reporting.BaselineFiles
+) -> Evaluator:
+    """Make the runs, and return an evaluator with their results.
 
-    Raises `ExploreError` or `KeyboardInterrupt` if that leaves no alternative with a result.
+    Raises `ExploreError`, or `KeyboardInterrupt` if the user stops the references.
     """
-    deadline = time.monotonic() + run_options.time_limit
-    _check_usage(run_options)
+    deadline = time.monotonic() + given.time_limit
+    _check_usage(given)
     known = None if baseline.write else baseline.load([])
     for number in forwarded_signals():
         signal.signal(number, signal.default_int_handler)
-    pending = load(run_options.paths, run_options.reading)
-    if run_options.alternative:
-        pending = pending[run_options.alternative - 1 : run_options.alternative]
-    if not pending:
-        raise ExploreError(f"the samples have no alternative {run_options.alternative}")
-    evaluators: list[Evaluator] = []
-    is_interrupted = False
-    omissions: list[str] = []
-    while pending and not is_interrupted:
-        seconds = _share(deadline - time.monotonic(), len(pending), run_options.recovery_timeout)
-        setup, jobs = _setup(run_options, pending.pop(0), ignore)
-        evaluator = Evaluator(_exploration(setup, run_options), ignore, disabled)
-        try:
-            is_interrupted = _run(setup, evaluator, jobs, known, time.monotonic() + seconds)
-            evaluators.append(evaluator)
-        except ExploreError as error:
-            if not (evaluators or pending):
-                raise ExploreError("\n".join([*omissions, str(error)])) from error
-            omissions.append(f"{setup.scenario.heading}, since {error}. Choose one with --alternative")
-        except KeyboardInterrupt:
-            if not evaluators:
-                raise
-            pending.insert(0, setup.scenario)
-            is_interrupted = True
-    omissions += [f"{scenario.heading}, since the runs were stopped" for scenario in pending]
-    evaluators[-1].exploration.omitted_alternatives = omissions
-    return evaluators, is_interrupted
-
-
-def _share(seconds: float, alternatives: int, recovery_timeout: float) -> float:
-    """Return how many of the remaining ``seconds`` the next of some ``alternatives`` gets.
-
-    If an equal share is too short to confirm a finding, it gets more, but leaves the others time for their references.
-    """
-    spare = seconds - (alternatives - 1) * recovery_timeout
-    return min(seconds, max(seconds / alternatives, min(spare, _MIN_TIMEOUTS * recovery_timeout)))
-
-
-def _run(setup: Setup, evaluator: Evaluator, jobs: Jobs, known: Baseline | None, deadline: float) -> bool:
-    """Make the runs for one scenario, and return whether the user has stopped them after the references."""
+    setup, jobs = _setup(given, load(given.paths, given.reading), ignore)
+    evaluator = Evaluator(_exploration(setup, given), ignore, disabled)
     announce = partial(reporting.write, err=True)
     with reporting.progress() as progress, closing(Explorer(setup, evaluator, jobs, progress, announce)) as explorer:
         explorer.make_references(deadline)
-        announce(text.describe_reference(evaluator.reference, setup.scenario.heading))
+        announce(evaluator.hide(text.describe_reference(evaluator.reference)))
         try:
             explorer.explore(known)
         except KeyboardInterrupt:
-            return True
-    return False
+            evaluator.exploration.is_interrupted = True
+    return evaluator
 
 
 def _check_usage(given: RunOptions) -> None:
     if not given.paths:
-        raise click.UsageError("give a scenario or manifests as PATH, or traces with --load")
+        raise click.UsageError("give a scenario or manifests as PATH")
     if bool(given.command) == bool(given.commands):
         raise click.UsageError("give either --exec, or the command that starts the operator after --")
     _check_selection(given.only, given)
@@ -195,15 +151,13 @@ def _exploration(setup: Setup, given: RunOptions) -> Exploration:
         manifests += setup.previous.manifests
     return Exploration(
         file=setup.scenario.file,
-        steps=[StepOutline(step.title, step.line, step.entries) for step in setup.scenario.steps],
+        steps=[StepOutline(step.title, step.line) for step in setup.scenario.steps],
         given=frozenset(encoded_scalars(setup.scenario.given_values())),
         installed=frozenset(object_key(obj, namespaced=False) for obj in manifests),
         ignore=list(setup.scenario.ignore),
         only=list(given.only or setup.scenario.only),
-        settings=setup.scenario.settings,
         paths=list(given.paths),
         options=given.replayed,
         command=given.command,
-        alternative=setup.scenario.alternative,
-        heading=setup.scenario.heading,
+        omissions=list(setup.scenario.omissions),
     )

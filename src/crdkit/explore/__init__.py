@@ -16,9 +16,8 @@ Terms:
 - A *reference* is a run that follows the scenario and nothing else. Its result is the *fresh install*.
 - A *history* is one thing to try, such as "the operator is killed just after it creates the Secret". A *check* is a
   group of histories, such as ``faults``, ``edits`` or ``drift``.
-- An *attempt* is one try of a history, and its *trace* is the record: the requests, objects and output of each step.
+- An *attempt* is one try of a history, and its *trace* has the requests, objects and output of each step.
 - A *replay* is a further attempt alone, which must show a difference again before it is reported.
-- Samples with the same name are *alternatives*, each of which gets an exploration of its own.
 - The *recovery timeout* is how long the operator gets to remove a difference from the fresh install.
 - A *finding* is a group of confirmed differences with a likely common cause. It is an *error* only if one run shows it
   by itself, as with a crash. A mere difference from the fresh install is a *warning*.

@@ -130,7 +130,8 @@ class Explorer:
     def _work(self) -> None:
         while time.monotonic() < self._deadline + _OVERTIME_SECONDS and self._has_work():
             while self._has_room() and (histories := self._next_histories()):
-                self._pool.start(Job(histories, self._usual_origins))
+                is_replay = bool(self._evaluator.attempts(histories[0].id))
+                self._pool.start(Job(histories, self._usual_origins, is_replay))
             for process, message in self._pool.receive(timeout=1):
                 self._handle(process, message)
 
@@ -251,7 +252,7 @@ class Explorer:
                 result.accept(self._accepted.accepts)
         self._start_timeout_references(self._steps_to_wait_for())
         for notice in text.notices(self._results, self._announced):
-            self._announce(notice)
+            self._announce(self._evaluator.hide(notice))
 
     def _start_timeout_references(self, steps: set[int]) -> None:
         for step in sorted(steps - self._timeout_references):

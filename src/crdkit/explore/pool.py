@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import multiprocessing
 import os
+import signal
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
+from multiprocessing import resource_tracker
 from multiprocessing.connection import wait
 from tempfile import TemporaryDirectory
 from typing import Final
@@ -75,8 +77,9 @@ class Pool:
         """Give a job to an idle worker, or to a new one."""
         process = next((process for process in self._workers if not process.job), None)
         if process is None:
-            process = WorkerProcess(self._setup, self._directory.name)
-            self._workers.append(process)
+            with _blocking_interrupts():
+                process = WorkerProcess(self._setup, self._directory.name)
+                self._workers.append(process)
         process.job = job
         process.open = {history.id: history for history in job.histories}
         process.is_waiting = False
@@ -101,3 +104,14 @@ class Pool:
             process.connection.close()
         with self._directory:
             kill_processes([process.handle for process in self._workers], _STOP_SECONDS)
+
+
+@contextmanager
+def _blocking_interrupts() -> Iterator[None]:
+    """Delay SIGINT in a block. A new fork server inherits that, so Ctrl-C during its imports prints no traceback."""
+    resource_tracker.ensure_running()  # Its start would unblock the signal.
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+    try:
+        yield
+    finally:
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGINT])

@@ -9,11 +9,12 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Sequence
-from dataclasses import field, replace
+from dataclasses import field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import duration, json, yaml
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Wildcard, get, parse
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
@@ -25,7 +26,7 @@ from crdkit.checkers.manifests.files import KUSTOMIZATION_NAMES
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.explore import alternatives
+from crdkit.checkers.report.formats import abbreviate
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 from crdkit.testing.installation.order import by_kind
 
@@ -141,33 +142,9 @@ class Step:
     conditions: list[Condition] = field(default_factory=list)
 
     @property
-    def entries(self) -> list[JsonObject]:
-        """The entries of ``steps`` in a scenario file that repeat this step. They refer to no other file."""
-        entries = [_entry(self.action)] if self.action else []
-        for kind, name, namespace, expression, *_ in self.conditions:
-            entries.append({"wait": f"{kind}/{name}", "namespace": namespace, "for": expression})
-        return entries
-
-    @property
     def applied(self) -> Sequence[JsonObject]:
         """The objects of an ``apply``, or none for another step."""
         return self.action.objects if isinstance(self.action, Apply) else ()
-
-
-def _entry(action: Action) -> JsonObject:
-    match action:
-        case Apply(objects):
-            return {"apply": list(objects)}
-        case Delete(objects):
-            return {"delete": list(objects)}
-        case DeleteByName(kind, name, namespace):
-            return {"delete": f"{kind}/{name}", "namespace": namespace}
-        case Patch(kind, name, namespace, body, subresource):
-            return {"patch": f"{kind}/{name}", "namespace": namespace, "with": body, "subresource": subresource}
-        case Advance(seconds):
-            return {"advance": f"{seconds:f}s"}
-        case Shell(script):
-            return {"run": script}
 
 
 class Release(NamedTuple):
@@ -209,11 +186,8 @@ class Scenario:
     """Entries as for ``--ignore``."""
     only: Sequence[str] = ()
     """The default of ``--only``."""
-    settings: JsonObject = field(default_factory=dict)
-    """The keys of a scenario file with the same setup, apart from ``steps`` and ``only``. Its paths are absolute."""
-    alternative: int = 0
-    heading: str = ""
-    """The number and the heading of an `alternatives.Alternative`."""
+    omissions: Sequence[str] = ()
+    """A sentence for each sample that is left out."""
 
     @property
     def setup(self) -> list[Document]:
@@ -233,8 +207,8 @@ class Scenario:
         return values
 
 
-def load(paths: Sequence[str], reading: ReadOptions) -> list[Scenario]:
-    """Read a scenario file, or make a scenario for each alternative among some manifests. Raises `ExploreError`."""
+def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
+    """Read a scenario file, or make a scenario from some manifests. Raises `ExploreError`."""
     try:
         first = Path(paths[0])
         may_be_scenario = first.is_file() and (len(paths) == 1 or first.suffix == ".yaml")
@@ -243,7 +217,7 @@ def load(paths: Sequence[str], reading: ReadOptions) -> list[Scenario]:
         if isinstance(content, dict) and "kind" not in content:
             if len(paths) > 1:
                 raise ExploreError(f"{paths[0]} is a scenario. Give one scenario at a time, without other paths")
-            return [_parse(paths[0], content, documents.DocumentText(data, 1), reading)]
+            return _parse(paths[0], content, documents.DocumentText(data, 1), reading)
         return _from_manifests(paths, [read(path, Path(), reading) for path in paths], reading)
     except (OSError, ValueError, ManifestError) as error:
         raise ExploreError(f"{' '.join(paths)}: {error}") from error
@@ -264,27 +238,31 @@ def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOption
     return [document for document in shared if object_key(document.value) not in replaced] + old
 
 
-def _from_manifests(paths: Sequence[str], sources: Sequence[list[Document]], reading: ReadOptions) -> list[Scenario]:
-    """Return a scenario that applies and deletes the samples among the objects of some paths, for each alternative."""
-    sample_documents = _find_samples(sources, reading.kube)
-    if not (samples := _values(sample_documents)):
+def _from_manifests(paths: Sequence[str], sources: Sequence[list[Document]], reading: ReadOptions) -> Scenario:
+    """Return a scenario that applies and deletes the samples among the objects of some paths.
+
+    Projects often offer several samples with one name, such as a minimal and a complete one. The first is taken.
+    """
+    found = _find_samples(sources, reading.kube)
+    if not (candidates := _values(found)):
         raise ExploreError("the manifests contain no custom resource to apply")
-    scenario = Scenario(paths[0], [[item for item in source if item.value not in samples] for source in sources])
-    scenario.settings["setup"] = []
-    for path, source, remaining in zip(paths, sources, scenario.sources, strict=True):
-        scenario.settings["setup"] += [_absolute(path, Path())] if remaining == source else _values(remaining)
-    unscoped = {defined_kind(obj) for obj in _values(scenario.setup) if string_at(obj, "spec", "scope") == "Cluster"}
-    scenarios = []
-    for number, heading, objects in alternatives.split(sample_documents, unscoped):
-        # Only custom resources are deleted, since their finalizers may need the other objects, such as a Secret.
-        custom = [obj for obj in objects if needs_operator(obj, reading.kube)]
-        steps = [
-            *scenario.steps,
-            Step("apply the samples", Apply(_in_namespace(objects, "default"))),
-            Step("delete the samples", Delete(_in_namespace(custom, "default"))),
-        ]
-        scenarios.append(replace(scenario, steps=steps, alternative=number, heading=heading))
-    return scenarios
+    scenario = Scenario(paths[0], [[item for item in source if item.value not in candidates] for source in sources])
+    samples = []
+    for first, *others in grouped(found, _name_or_identity).values():
+        samples.append(first.value)
+        if places := [f"{other.file}:{other.line()}" for other in others if other.value != first.value]:
+            reason = f"since {first.file} has a sample with the same name. Give one at a time"
+            scenario.omissions = [*scenario.omissions, f"{abbreviate(places)}, {reason}"]
+    # Only custom resources are deleted, since their finalizers may need the other objects, such as a Secret.
+    custom = [obj for obj in samples if needs_operator(obj, reading.kube)]
+    scenario.steps.append(Step("apply the samples", Apply(_in_namespace(samples, "default"))))
+    scenario.steps.append(Step("delete the samples", Delete(_in_namespace(custom, "default"))))
+    return scenario
+
+
+def _name_or_identity(document: Document) -> object:
+    """Return a key that objects share if they have the same kind, namespace and name, which is not generated."""
+    return object_key(document.value) if "name" in document.value["metadata"] else id(document)
 
 
 def _find_samples(sources: Sequence[list[Document]], kube: KubeVersion) -> list[Document]:
@@ -340,9 +318,7 @@ def _parse(file: str, content: JsonObject, source: documents.DocumentText, readi
         rules=content.get("rules", ()),
         ignore=[_pattern(entry) for entry in content.get("ignore", ())],
         only=list(map(str, content.get("only", ()))),
-        settings={key: value for key, value in content.items() if key not in ("steps", "only")},
     )
-    scenario.settings["setup"] = _absolute(content.get("setup", []), directory)
     for index, entry in enumerate(content["steps"]):
         try:
             parsed = _parse_step(entry, directory, reading)
@@ -354,15 +330,6 @@ def _parse(file: str, content: JsonObject, source: documents.DocumentText, readi
             parsed.line = 1 + line_of(source.node, (ROOT / "steps").index(index))
             scenario.steps.append(parsed)
     return scenario
-
-
-def _absolute(value: Any, directory: Path) -> Any:
-    """Return a value that `read` accepts, with absolute paths."""
-    if isinstance(value, list):
-        return [_absolute(entry, directory) for entry in value]
-    if _is_path(value):
-        return str((directory / str(value)).absolute())
-    return value
 
 
 def _is_path(entry: object) -> bool:

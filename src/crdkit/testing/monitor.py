@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from typing_extensions import override
@@ -20,8 +19,7 @@ from crdkit.simulation.supervision.restartable import Restartable
 from crdkit.testing.backend import Backend
 from crdkit.testing.kinds import RESTMapping
 from crdkit.testing.server import Server
-from crdkit.testing.traces import summary
-from crdkit.testing.traces.live import LiveSection
+from crdkit.testing.traces.live import LiveSection, Pieces
 
 if TYPE_CHECKING:
     from crdkit.simulation.programs.kubelet import ProgramKubelet
@@ -65,7 +63,6 @@ class Monitor:
         self._backend, self._simulation = backend, backend.simulation
         self._cache = backend.server.registry.cache
         self._entries: list[AnyEntry] = []
-        self._keeps_trace = False
         backend.call(self._subscribe)
 
     def _subscribe(self) -> None:
@@ -74,7 +71,7 @@ class Monitor:
         self._backend.trace.listeners.append(self._entries.append)
 
     def poll(self) -> Observation:
-        """Return the entries that the server's trace has got since the last call, and free its memory.
+        """Return the entries that the server's trace has got since the last call.
 
         The changes of the first call include every object that exists.
         """
@@ -82,8 +79,6 @@ class Monitor:
         def take() -> tuple[list[AnyEntry], bool]:
             entries = self._entries.copy()
             self._entries.clear()
-            if not self._keeps_trace:
-                self._backend.trace.clear()
             has_work = any(controller.queue.is_busy for controller in self._simulation.cluster().controllers)
             return entries, has_work or bool(self._backend.in_flight)
 
@@ -93,17 +88,17 @@ class Monitor:
         requests = [entry for entry in entries if isinstance(entry, RequestEntry) and entry.origin is Origin.NETWORK]
         return Observation(changes, requests, is_busy)
 
-    @contextmanager
-    def summarizing(self) -> Iterator[list[str]]:
-        """Provide a list that gets the summary of a failed test when the block ends, for what has happened in it."""
+    def begin_section(self) -> Callable[[Pieces], list[bytes]]:
+        """Return a function that gives the lines of a trace file for all that happens from now on.
+
+        Its argument is the output of a command that runs outside the pods.
+        """
         section = LiveSection(self._backend.server, self._backend.settings, self._simulation, "")
-        lines: list[str] = []
-        self._keeps_trace = True
-        try:
-            yield lines
-        finally:
-            self._keeps_trace = False
-            lines += summary.render(self._backend.run(section.capture(has_failed=True)).summarize())
+        return lambda log: self._backend.run(section.capture(has_failed=True, own_log=log, own_name="operator")).lines
+
+    def secret_values(self) -> frozenset[str]:
+        """Return the values that the server's trace hides."""
+        return self._backend.call(lambda: frozenset(self._backend.trace.secrets.redactor().values()))
 
     @property
     def revision(self) -> int:

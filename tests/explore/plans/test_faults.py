@@ -5,7 +5,7 @@ from __future__ import annotations
 from crdkit.explore.plans import faults
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Request, Target
+from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import StepTrace, Trace
 from tests.support.explore.builders import config, evaluator_of, kite, make, request, secret, step
 
@@ -26,15 +26,15 @@ def killed_at(*runs: list[StepTrace]) -> list[str]:
     return [fault.removeprefix("kill:1:") for fault in planned(*runs) if fault.startswith("kill")]
 
 
-def test_failed_requests_come_first_and_only_informers_get_stale_lists() -> None:
+def test_failed_requests_come_first_and_only_a_watched_resource_lags() -> None:
     steps = [*with_requests(PATCH, CREATE), step(index=2, requests=[])]
-    steps[0].requests = [request("list", secret())._replace(allows_stale=True), request("watch", secret())]
+    steps[0].requests = [request("watch", secret())]
     assert planned(steps) == [
         "error:1:patch:configmaps:1",
         "error:1:create:secrets:1",
         *(f"{name}:1:create:secrets:1" for name in ("kill", "lost")),
         "lag:1:watch:secrets:1",
-        *(f"{name}:1:create:secrets:1" for name in ("down", "stale")),
+        "down:1:create:secrets:1",
         *(f"{name}:1:patch:configmaps:1" for name in ("kill", "lost", "down")),
     ]
 
@@ -56,10 +56,3 @@ def test_a_rewind_goes_back_to_the_step_that_last_changed_an_object_which_exists
     steps = [step(index=0), step([kite()]), step([], index=2), step([second], index=3), step([], index=4)]
     steps[0].requests = [request("list", kite())._replace(allows_stale=True)]
     assert [fault for fault in planned(steps) if fault.startswith("rewind")] == ["rewind:3:list:kites:2"]
-
-
-def test_only_the_discovery_of_groups_in_use_fails() -> None:
-    steps = with_requests(request("update", make("StatefulSet")))
-    paths = ["/api", "/apis", "/apis", "/apis/apps/v1", "/apis/batch/v1"]
-    steps[0].requests = [Request(0, Target("get", name=path), key_of(kite())) for path in paths]
-    assert planned(steps) == [f"discovery:0:get:{end}" for end in ("/api:1", "/apis:1", "/apis:2", "/apis/apps/v1:1")]

@@ -35,16 +35,13 @@ def test_a_neighbor_gets_its_own_names_and_shares_the_other_objects() -> None:
 
 
 def test_another_namespace_is_tried_only_if_the_operator_watches_it() -> None:
-    _, neighbor, _ = names.neighbors(*planned(APPLIED))
+    _, neighbor = names.neighbors(*planned(APPLIED))
     assert [(obj["kind"], obj["metadata"].get("namespace")) for obj in neighbor.manifests[0]] == [
         ("Namespace", None),
         *[("Secret", "other-team")] * 2,
         ("Kite", "other-team"),
     ]
-    assert [history.id for history in names.neighbors(*planned(APPLIED, "default"))] == [
-        "neighbors:name",
-        "neighbors:existing:Secret:default/tls",
-    ]
+    assert [history.id for history in names.neighbors(*planned(APPLIED, "default"))] == ["neighbors:name"]
 
 
 def test_the_dependencies_are_the_objects_that_a_sample_names_or_comes_with() -> None:
@@ -76,7 +73,7 @@ def test_wherever_the_long_names_are_cut_one_ends_in_a_hyphen() -> None:
 
 
 def test_a_copy_gets_another_node_port() -> None:
-    *neighbors, _ = names.neighbors(*planned([make("Kite", spec={"nodePort": 30000})]))
+    neighbors = names.neighbors(*planned([make("Kite", spec={"nodePort": 30000})]))
     assert [history.manifests[0][-1]["spec"] for history in neighbors] == [{"nodePort": 30037}] * 2
 
 

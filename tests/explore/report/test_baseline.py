@@ -9,26 +9,21 @@ from pathlib import Path
 import pytest
 from click.testing import Result
 
-from crdkit.checkers.report.baseline import Baseline, encode
-from crdkit.explore.report.baseline import Accepted, entry_of
-from crdkit.explore.traces import archive
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure, Line, Trace
-from tests.support.cli.commands import crdkit
 from tests.support.explore.builders import (
     config,
     edit,
-    evaluator,
     evaluator_of,
     explored,
     fault,
     kite,
     make,
-    request,
     step,
     timeout_reference,
     trace,
 )
+from tests.support.explore.recordings import report_on
 
 OLD = [kite(), config("1")]
 NEW = [kite(), config("2")]
@@ -49,8 +44,8 @@ def explore(
     source = evaluator_of([trace(ReferenceRun(0), step(OLD, output=[Line(1, log)]))])
     source.exploration.plan = [own.history for own in untried]
     source.exploration.only = list(only)
-    archive.save([explored(source, timeout_reference(OLD), *traces).exploration], Path("traces"))
-    return crdkit("explore", "--load=traces", "--fail-on=warning", f"{option}=known.json")
+    exploration = explored(source, timeout_reference(OLD), *traces).exploration
+    return report_on(exploration, "--fail-on=warning", f"{option}=known.json")
 
 
 def test_an_accepted_difference_does_not_accept_the_same_after_another_edit() -> None:
@@ -120,16 +115,6 @@ def test_a_finding_of_the_references_stays_accepted_if_they_miss_it_and_a_histor
 def test_a_run_that_was_slow_before_its_edit_accepts_nothing_after_another() -> None:
     explore("--write-baseline", [edit([kite()], NEW, NEW, field="spec.other"), OTHER_IGNORED])
     assert explore("--baseline", [edit(OLD, NEW, [kite()], timed_out=True)] * 2).exit_code == 1
-
-
-@pytest.mark.parametrize(("alternative", "is_accepted"), [(1, True), (2, False)])
-def test_a_finding_of_the_reference_is_accepted_only_in_its_alternative(alternative: int, is_accepted: bool) -> None:
-    source = evaluator(OLD)
-    source.exploration.alternative = alternative
-    requests = [request("create", config("1"), 422, second) for second in range(3)]
-    (observation,) = source.evaluate(fault(OLD, requests=requests)).observations
-    entry = replace(entry_of(observation, source.exploration), message="reference, after step 1 in alternative 1")
-    assert Accepted(Baseline(encode([entry])), source.exploration).accepts(observation) == is_accepted
 
 
 def test_the_crash_of_a_shared_run_is_accepted_only_for_the_edit_that_has_it_alone() -> None:

@@ -7,9 +7,10 @@ from dataclasses import replace
 
 import pytest
 
+from crdkit.apimachinery.meta.paths import parse
 from crdkit.explore.report import text
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.traces.histories import Renaming
+from crdkit.explore.traces.histories import Deletion, ManualChange, Renaming
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Failure, Line, Phase, Trace, WarningEvent
 from tests.support.explore.builders import (
@@ -30,6 +31,7 @@ from tests.support.explore.builders import (
 
 OLD = [kite(), config("1")]
 NEW = [kite(), config("2")]
+UPDATED = {"requests": [request("update", config("1"))], "timed_out": True}
 
 
 def titles(*traces: Trace) -> list[str]:
@@ -46,26 +48,26 @@ def renamed(description: str, *, is_stuck: bool) -> Trace:
 @pytest.mark.parametrize(
     ("is_stuck", "title"),
     [
-        (True, "In a run with the name b for a Kite, the deletion of Kite.example.com default/ does not end"),
-        (False, "If the name of a Kite has dots or digits, the deletion of Kite.example.com default/dots and Kite"),
+        (True, "error: In a run with the name b for a Kite, the deletion of Kite.example.com default/ does not end"),
+        (False, "warning: If the name of a Kite has dots or digits, the deletion of Kite.example.com default/dots"),
     ],
 )
-def test_an_error_is_about_names_only_if_the_plain_name_lacks_it(is_stuck: bool, title: str) -> None:
+def test_a_finding_is_a_warning_about_names_only_if_the_plain_name_lacks_it(is_stuck: bool, title: str) -> None:
     unusual = [renamed(description, is_stuck=True) for description in ("dots", "digits")]
     (finding,) = titles(*unusual, renamed("", is_stuck=is_stuck))
-    assert finding.startswith(f"error: {title}")
+    assert finding.startswith(title)
 
 
 def test_a_title_does_not_blame_a_name_before_a_plain_one_has_worked() -> None:
     (finding,) = titles(renamed("dots", is_stuck=True))
-    assert finding.startswith("error: In a run with the name bdots for a Kite, ")
+    assert finding.startswith("warning: In a run with the name bdots for a Kite, ")
 
 
 def test_a_title_does_not_blame_a_name_if_more_has_changed() -> None:
     unusual = renamed("dots", is_stuck=True)
     unusual.history = replace(unusual.history, changes=['spec.of of Kite c is "b"'])
     (finding,) = titles(unusual, renamed("", is_stuck=False))
-    assert finding.startswith("error: In a run with the name bdots for a Kite and other objects changed to match, ")
+    assert finding.startswith("warning: In a run with the name bdots for a Kite and other objects changed to match, ")
 
 
 def test_guesses_that_fail_in_a_fresh_install_too_make_one_finding_at_the_end() -> None:
@@ -80,6 +82,33 @@ def test_guesses_that_fail_in_a_fresh_install_too_make_one_finding_at_the_end() 
     ]
 
 
+def test_edits_that_change_no_object_are_one_warning_that_names_every_field() -> None:
+    fresh = [NEW, [kite()], [*OLD, make("Service")]]
+    edits = [edit(OLD, fresh[number % 3], OLD, field=f"spec.f{number}", timed_out=True) for number in range(30)]
+    report = ExplorationReport(explored(evaluator(OLD), timeout_reference(OLD), *edits, *edits))
+    (finding,) = report.findings
+    assert finding.title == "After an edit of spec.f0, spec.f1 or 28 more, the operator changes none of its objects"
+    listed = text.render(report).partition("Also seen in:")[2].partition("Replay")[0]
+    assert set(re.findall(r"spec\.f(\d+)", listed)) == set(map(str, range(1, 30)))
+
+
+def test_an_operator_that_repairs_no_child_gets_one_warning() -> None:
+    key = key_of(config("1"))
+    deletion = trace(Deletion(1, key), step(OLD), step([kite()], Phase.DELETION, timed_out=True))
+    history = ManualChange(1, key, parse("data.value"), config("2"))
+    change = trace(history, step(OLD), step(NEW, Phase.EXTERNAL_CHANGE, timed_out=True))
+    assert titles(deletion, change) == [
+        "warning: After someone deletes or changes a child, the operator does not repair ConfigMap default/a"
+    ]
+
+
+def test_whatever_is_missing_after_faults_is_one_finding() -> None:
+    expected = [*OLD, make("Service")]
+    faults = [fault([kite()], "kill", timed_out=True), fault([kite(), make("Service")], "error", timed_out=True)]
+    faults.append(fault(OLD, "lost", timed_out=True))
+    assert len(findings(explored(evaluator(expected), timeout_reference(expected), *faults, *faults))) == 1
+
+
 def test_extra_objects_of_one_kind_are_one_finding() -> None:
     extras = [fault([*OLD, make("Secret", name)], name, timed_out=True) for name in ("kill", "lost")]
     assert len(titles(*extras)) == 1
@@ -88,14 +117,16 @@ def test_extra_objects_of_one_kind_are_one_finding() -> None:
 def test_differences_are_grouped_by_object_and_field_and_the_likeliest_come_first() -> None:
     other = [kite(), make("ConfigMap", data={"value": "1", "other": "2"})]
     assert titles(
-        edit(OLD, OLD, [kite(note="edited"), config("1")], field="spec.note", timed_out=True),
-        edit(OLD, NEW, OLD, timed_out=True),
-        edit(OLD, other, OLD, field="spec.other", timed_out=True),
+        edit(OLD, OLD, [kite(note="edited"), config("1")], field="spec.note", **UPDATED),
+        edit(OLD, NEW, OLD, **UPDATED),
+        edit(OLD, other, OLD, field="spec.other", **UPDATED),
+        edit(OLD, OLD, NEW, field="spec.sidecar", **UPDATED),
         fault([kite()], timed_out=True),
         edit(OLD, OLD, OLD, field="spec.mode", output=[Line(1, "Observed a panic: nil map")]),
         edit(OLD, NEW, OLD, field="spec.color", requests=[request("update", config("2"), 422)], timed_out=True),
     ) == [
         "error: After an edit of spec.color, the server rejects a write to ConfigMap default/a",
+        "warning: After an edit of spec.sidecar, ConfigMap default/a differs from a fresh install in data.value",
         "warning: After an edit of spec.mode, the operator logs a panic",
         (
             "warning: After an edit of spec.size or spec.other, ConfigMap default/a differs from a fresh install in "
@@ -132,16 +163,12 @@ def test_a_difference_says_what_was_done_how_long_crdkit_waited_and_what_the_ope
     }
     edited = edit(OLD, NEW, OLD, timed_out=True, began=10, ended=85, **details)
     report = ExplorationReport(explored(evaluator(OLD), timeout_reference(OLD), edited, edited))
-    description = text.describe_finding(report.findings[0])
-    assert description.splitlines()[1:11] == [
+    description = text.render(report)
+    assert description.splitlines()[1:7] == [
         "  An edit of Kite a: set spec.size.",
         "  75 s after edit, seen in 2 runs:",
         '    ConfigMap default/a: data.value: "1", but "2" in a fresh install',
-        "  The operator did not write ConfigMap default/a in that time.",
-        "  Last writes (time in the run, status, request):",
-        "    after step 1:",
-        "      0.0s 201 create kites default/a",
-        "  The operator's last words:",
+        "  The operator says:",
         "    ERROR the Book is not found",
         "    An Event about Kite.example.com default/a: no such Book",
     ]

@@ -8,11 +8,8 @@ import pytest
 
 from crdkit.apimachinery.meta.paths import parse
 from crdkit.explore.traces.histories import (
-    Addition,
-    CascadingDeletion,
     Deletion,
     History,
-    Injection,
     LateDependency,
     ManualChange,
     NamespaceDeletion,
@@ -22,7 +19,7 @@ from crdkit.explore.traces.histories import (
 )
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Failure, Line, Phase
+from crdkit.explore.traces.trace import Change, Failure, Line, Phase
 from crdkit.explore.verdicts.differences import Error
 from scripts.support import ROOT
 from tests.support.explore.builders import (
@@ -37,7 +34,6 @@ from tests.support.explore.builders import (
     fault,
     kite,
     make,
-    owned,
     remaining,
     request,
     step,
@@ -115,17 +111,12 @@ def test_a_rejected_write_does_not_count_once_its_custom_resource_is_gone() -> N
     assert remaining(evaluator([]).evaluate(fault([], requests=requests, deleted=[kite()]))) == []
 
 
-@pytest.mark.parametrize(
-    ("history", "expected"),
-    [(NamespaceDeletion(1, "default", []), ["stuck-deletion"]), (Injection(1, frozenset()), [])],
-)
-def test_a_deletion_that_does_not_end_is_an_error_unless_something_was_injected(
-    history: History, expected: list
-) -> None:
+def test_a_deletion_that_does_not_end_is_an_error() -> None:
+    history = NamespaceDeletion(1, "default", [])
     namespace = make("Namespace", "default", DELETED | {"namespace": ""})
     verdict = evaluator([kite()]).evaluate(trace(history, step([STUCK, namespace], Phase.EXTERNAL_CHANGE)))
     assert remaining(verdict) == ["Kite.example.com default/a: is still terminating (finalizers: none)"]
-    assert errors(verdict) == expected
+    assert errors(verdict) == ["stuck-deletion"]
     assert errors(evaluator([kite()]).evaluate(fault([STUCK]))) == []
 
 
@@ -148,16 +139,6 @@ def test_the_deletion_of_data_that_is_still_wanted_is_an_error(obj: dict, after:
 
 def test_an_edit_may_ask_for_the_deletion_of_a_claim() -> None:
     assert remaining(edit_verdict([claim("1Gi")], [], [], deleted=[claim("1Gi")])) == []
-
-
-@pytest.mark.parametrize(("child", "expected"), [(claim("1Gi"), ["deleted-data"]), (config("1"), [])])
-def test_an_orphan_that_is_deleted_is_an_error_if_it_has_data(child: dict, expected: list[str]) -> None:
-    objects = [kite(), owned(child, kite())]
-    deletion = step([], Phase.EXTERNAL_CHANGE, requests=[request("update", child)])
-    verdict = evaluator(objects).evaluate(
-        trace(CascadingDeletion(1, frozenset([key_of(kite())])), step(objects), deletion)
-    )
-    assert (len(verdict.observations), errors(verdict)) == (1, expected)
 
 
 def test_objects_that_never_stop_changing_are_an_error_however_slowly() -> None:
@@ -189,7 +170,6 @@ def test_a_loop_counts_if_it_goes_on_and_is_more_than_a_retry(phase: Phase, requ
 @pytest.mark.parametrize(
     ("history", "code", "expected"),
     [
-        (Injection(1, frozenset()), 422, ["rejected-write"]),
         (ManualChange(1, key_of(config("1")), parse("data.value"), config("1")), 403, ["rejected-write"]),
         (Neighbor(1, "name", [[make("Kite", "b")]]), 403, ["rejected-write"]),
         (Neighbor(1, "name", [[make("Kite", "b")]]), 422, []),
@@ -211,19 +191,13 @@ def test_a_child_that_is_not_restored_hides_no_other_deleted_child() -> None:
     objects = [make("Service"), config("1")]
     deletion = trace(Deletion(1, key_of(objects[0])), step(objects), step([], Phase.DELETION, deleted=objects))
     assert remaining(evaluator(objects).evaluate(deletion)) == [
-        "Service default/a: is not created again",
         "ConfigMap default/a: exists only in a fresh install",
+        "Service default/a: is not created again",
     ]
 
 
-@pytest.mark.parametrize(
-    "history",
-    [
-        ManualChange(1, key_of(config("1")), parse("data.value"), config("1")),
-        Addition(1, "annotation", frozenset(), frozenset()),
-    ],
-)
-def test_a_change_by_another_client_hides_no_deleted_data(history: History) -> None:
+def test_a_change_by_another_client_hides_no_deleted_data() -> None:
+    history = ManualChange(1, key_of(config("1")), parse("data.value"), config("1"))
     objects = [config("1"), claim("1Gi")]
     changed = trace(history, step(objects), step(objects, Phase.EXTERNAL_CHANGE, deleted=[claim("1Gi")]))
     assert errors(evaluator(objects).evaluate(changed)) == ["deleted-data"]
@@ -290,3 +264,19 @@ def test_an_edited_value_that_admission_forbids_is_no_error() -> None:
 def test_an_edit_after_which_a_crd_is_missing_does_not_pass_as_rejected() -> None:
     verdict = edit_verdict([kite()], step(failure=Failure("no CRD for Note.kro.run", 404)), [kite()])
     assert verdict.incomplete == "creating the edited sample failed: no CRD for Note.kro.run"
+
+
+@pytest.mark.parametrize(
+    ("times", "expected"),
+    [
+        ([number * 1.1 for number in range(19)], ["no-rest"]),
+        ([number * 1.9 for number in range(11)], ["no-rest"]),
+        ([number * 5 for number in range(5)], []),
+        (list(range(16)), []),
+        (list(range(16, 21)), []),
+    ],
+)
+def test_an_object_that_changes_without_a_pause_is_an_error(times: list[float], expected: list[str]) -> None:
+    requests = [request("patch", kite(), seconds=time) for time in times]
+    changes = [Change(time, key_of(kite())) for time in times]
+    assert errors(edit_verdict(OLD, NEW, NEW, requests=requests, latest_changes=changes)) == expected

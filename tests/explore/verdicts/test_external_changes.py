@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.explore.traces.histories import Injection, LateDependency, Neighbor, Renaming
+from crdkit.explore.traces.histories import LateDependency, Neighbor, Renaming
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Failure, Phase
 from crdkit.explore.verdicts.verdict import Verdict
@@ -32,16 +32,18 @@ REJECTED = request("create", make("Service", "a.b"), 422)._replace(message=ERROR
 RENAMED = make("Kite", "a.b")
 
 
-def renamed(objects: Objects, **details: Any) -> Verdict:
+def renamed(objects: Objects, description: str = "a dot", **details: Any) -> Verdict:
     """Evaluate a run with another name. The reference has a Service."""
-    history = Renaming("names:Kite/a:dot", 1, key_of(kite()), "a.b", "a dot", [])
+    history = Renaming("names:Kite/a:dot", 1, key_of(kite()), "a.b", description, [])
     return evaluator([kite(), make("Service")]).evaluate(
         trace(history, step(objects, Phase.EXTERNAL_CHANGE, **details))
     )
 
 
-def test_a_write_that_is_rejected_under_a_name_is_an_error() -> None:
-    assert errors(renamed([RENAMED], requests=[REJECTED])) == ["rejected-write"]
+@pytest.mark.parametrize(("description", "expected"), [("", ["rejected-write"]), ("a dot", [])])
+def test_a_rejected_write_is_an_error_only_under_a_plain_name(description: str, expected: list[str]) -> None:
+    verdict = renamed([RENAMED], description, requests=[REJECTED])
+    assert (ERROR in remaining(verdict)[0], errors(verdict)) == (True, expected)
 
 
 def test_a_child_that_is_missing_without_a_rejection_is_a_warning() -> None:
@@ -125,24 +127,6 @@ def test_the_objects_of_a_neighbor_must_not_refer_to_the_sample_instead(address:
     verdict = beside(worker("a2:80"), [], worker(address), reference=[])
     detail = 'ConfigMap default/a2-worker: data.server: "a:80", but "a2:80" in a fresh install'
     assert remaining(verdict) == ([detail] if differs else [])
-
-
-def injected(ready: str, **details: Any) -> list[str]:
-    """Return the differences with an injected container, for a Kite that is ready in the reference."""
-    before, after = (kite(conditions=[{"type": "Ready", "status": status}]) for status in ("True", ready))
-    history = Injection(1, frozenset())
-    return remaining(evaluator([before]).evaluate(trace(history, step([after], Phase.EXTERNAL_CHANGE, **details))))
-
-
-def test_an_operator_must_come_to_rest_and_be_ready_with_an_injected_container() -> None:
-    updates = [request("update", config("1"), seconds=second) for second in range(20)]
-    assert injected("True", requests=updates) == []
-    assert injected("True", requests=updates, is_idle=False) == [
-        'ConfigMap default/a: the operator keeps sending "update configmaps default/a"'
-    ]
-    assert injected("False") == [
-        'Kite.example.com default/a: status.conditions[Ready].status: "False", but "True" in a fresh install'
-    ]
 
 
 @pytest.mark.parametrize("has_acted", [True, False])

@@ -8,16 +8,11 @@ from typing import Any
 import pytest
 
 from crdkit.checkers.manifests.identity import GroupKind
-from crdkit.explore.report import scenarios
-from crdkit.explore.report.advice import advice_for
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.traces import archive
 from crdkit.explore.traces.histories import ReferenceRun, TimeoutReference
 from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Exploration, Failure, Line, StepTrace, Trace
-from tests.support.cli.commands import crdkit
+from crdkit.explore.traces.trace import Failure, Line, StepTrace, Trace
 from tests.support.explore.builders import (
-    RETRYING,
     claim,
     config,
     errors,
@@ -33,6 +28,7 @@ from tests.support.explore.builders import (
     thrown,
     trace,
 )
+from tests.support.explore.recordings import report_on
 
 EXIT = Failure("the operator exited with status 1", is_crash=True)
 CREATE = request("create", config("1"), 201)
@@ -84,26 +80,18 @@ def test_an_error_needs_one_reference_and_a_warning_needs_all(details: dict, sev
     assert report(failed, failed, ignore=tuple(finding.accepting_entries)).results == []
 
 
-def test_a_stuck_deletion_and_the_errors_in_the_log_are_separate_findings_of_one_run() -> None:
+def test_a_stuck_deletion_and_the_errors_in_the_log_are_one_finding() -> None:
     stuck = make("Kite", metadata={"deletionTimestamp": "2027-01-15T08:00:00Z", "finalizers": ["a"]})
     output = [*repeated("cannot load: Driver not found"), *repeated("Reconciler error: Driver not found")]
     output += repeated("Reconciler error: Connection not found")
     result = report(step([stuck], requests=[CREATE], output=output, timed_out=True))
-    assert [(finding.severity, str(finding.lead.difference)[-20:]) for finding in result.findings] == [
-        ("error", "ting (finalizers: a)"),
-        ("warning", "ad: Driver not found"),
-        ("warning", "Connection not found"),
+    ((occurrence,),) = (finding.occurrences for finding in result.findings)
+    assert [str(difference)[-20:] for difference in occurrence.differences] == [
+        "ting (finalizers: a)",
+        "ad: Driver not found",
+        "Connection not found",
     ]
     assert not result.reference.is_broken
-
-
-def test_a_stack_trace_is_the_first_warning() -> None:
-    result = report(step([RETRYING], requests=[CREATE, UNKNOWN._replace(code=500)], output=[thrown()], timed_out=True))
-    assert [finding.lead.difference.rule.value for finding in result.findings] == [
-        "exception",
-        "failed-request",
-        "unfinished",
-    ]
 
 
 @pytest.mark.parametrize("failed", [request("delete", make("Service"), 403), request("get", secret(), 403)])
@@ -138,35 +126,11 @@ def test_an_operator_may_create_an_object_after_a_failed_patch() -> None:
     ],
 )
 def test_a_broken_reference_is_never_a_pass(steps: list, status: int, first_line: str, tmp_path: Path) -> None:
-    archive.save(
-        [evaluator_of([Trace(ReferenceRun(number), steps) for number in range(2)]).exploration], tmp_path / "traces"
-    )
-    result = crdkit("explore", "--load", tmp_path / "traces")
+    exploration = evaluator_of([Trace(ReferenceRun(number), steps) for number in range(2)]).exploration
+    result = report_on(exploration)
     assert (result.exit_code, result.stdout.splitlines()[1]) == (status, first_line)
     assert "crdkit: there is nothing to explore" in result.stderr
-    assert crdkit("explore", "--load", tmp_path / "traces", "--write-baseline", tmp_path / "known").exit_code == 2
-
-
-@pytest.mark.parametrize(
-    ("error", "advice", "followed"),
-    [
-        ("open /var/run/secrets/kubernetes.io/serviceaccount/token", "inCluster", {"settings": {"inCluster": True}}),
-        ("dial tcp: lookup kubernetes.default.svc", "use --exec", {"command": []}),
-        ("dial tcp: lookup db.example.com", "--exec-allow", {"options": ["--exec-allow", "db.example.com:5432"]}),
-        ("Address already in use", "--jobs 1", {"options": ["--jobs", "1"]}),
-    ],
-)
-def test_advice_is_not_repeated_once_it_has_been_followed(error: str, advice: str, followed: dict) -> None:
-    assert advice in advice_for(error, Exploration("", [], command=["operator"]))
-    assert advice_for(error, Exploration("", [], **{"command": ["operator"]} | followed)) == ""
-
-
-def test_two_exceptions_are_accepted_and_kept_as_tests_separately(tmp_path: Path) -> None:
-    failed = installed(output=[thrown("KeyError: 'x'"), thrown("IndexError: index out of range")])
-    both = report(failed)
-    assert len(set(scenarios.write(both, tmp_path))) == 2
-    (other,) = report(failed, ignore=tuple(both.findings[0].accepting_entries)).findings
-    assert other.lead.difference == both.findings[1].lead.difference
+    assert report_on(exploration, f"--write-baseline={tmp_path}/known").exit_code == 2
 
 
 def test_a_crash_in_one_reference_neither_stops_the_exploration_nor_hides_another_crash() -> None:
@@ -197,8 +161,3 @@ def test_a_rejected_create_is_no_error_if_it_succeeds_later() -> None:
     source = evaluator_of([trace(ReferenceRun(0), installed(requests=forbidden, timed_out=False))])
     source.add(trace(TimeoutReference(1), installed(requests=[*forbidden, request("create", secret(), 201)])))
     assert source.results() == []
-
-
-def test_a_failed_connection_comes_with_advice() -> None:
-    source = evaluator_of([trace(ReferenceRun(0), installed(output=[thrown("OSError: Connection refused")]))])
-    assert "--exec-allow" in ExplorationReport(source).findings[0].advice

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.explore.report import scenarios
 from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.traces.histories import NamespaceDeletion, ReferenceRun, TimeoutReference
-from crdkit.explore.traces.trace import Failure, Phase, StepTrace
+from crdkit.explore.traces.trace import Phase, StepTrace
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.evaluator import Evaluator
 from tests.support.explore.builders import (
@@ -21,7 +19,6 @@ from tests.support.explore.builders import (
     edit,
     evaluator,
     evaluator_of,
-    fault,
     findings,
     kite,
     make,
@@ -97,18 +94,6 @@ def test_objects_that_only_a_timeout_reference_has_are_named_as_not_checked() ->
     assert ExplorationReport(source).omissions == [
         "ConfigMap default/a, which the operator creates only some time after step 1. Add a wait to a scenario"
     ]
-
-
-def test_the_scenario_of_another_finding_ignores_the_leftovers_of_the_references() -> None:
-    objects = [config("1")]
-    source = explored(objects, objects, objects)
-    crashed = fault([kite(), *objects], failure=Failure("the operator exited with status 2", is_crash=True))
-    source.exploration.plan = [crashed.history]
-    for _ in range(2):
-        source.add(crashed)
-    report = ExplorationReport(source)
-    files = [scenarios.render(finding, report, Path("scenario.yaml")) for finding in report.findings]
-    assert ["ConfigMap: leftover" in text for text in files] == [False, True]
 
 
 def test_a_leftover_must_last() -> None:

@@ -9,8 +9,10 @@ import pytest
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.explore.report import text
 from crdkit.explore.traces.histories import ReferenceRun
+from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Line
+from crdkit.explore.verdicts import soundness
 from tests.support.explore.builders import (
     RETRYING,
     Objects,
@@ -19,6 +21,7 @@ from tests.support.explore.builders import (
     kite,
     make,
     pod,
+    repeated,
     request,
     step,
     thrown,
@@ -43,7 +46,7 @@ UNKNOWN = [
 def problems(objects: Objects, *ignore: str, **details: Any) -> list[str]:
     details["requests"] = [request("create", kite(), 201), *details.get("requests", ())]
     traces = [trace(ReferenceRun(number), step(objects, **details), step(objects, index=2)) for number in range(2)]
-    return evaluator_of(traces, ignore).reference.problems
+    return [problem.description for problem in evaluator_of(traces, ignore).reference.problems]
 
 
 @pytest.mark.parametrize(
@@ -77,14 +80,12 @@ def test_a_pod_may_fail_if_a_rule_says_so() -> None:
     assert evaluator_of([trace(ReferenceRun(0), step([CRASHING], scripted=[CRASHING]))]).reference.problems == []
 
 
-def test_all_problems_are_listed_at_once_with_the_errors_and_the_advice_for_each() -> None:
+def test_all_problems_are_listed_at_once_with_the_errors() -> None:
     output = [thrown("OSError: Connection refused"), Line(2, "ERROR a is forbidden: User b"), Line(3, "bye")]
     failed = step([UNSCHEDULABLE], requests=UNKNOWN, output=output, unmet=["Ready"])
-    source = evaluator_of(
-        [trace(ReferenceRun(0), failed, missing_rules=['no exec handler is registered for "ls"'], summary=["Stuck:"])]
-    )
+    source = evaluator_of([trace(ReferenceRun(0), failed, missing_rules=['no exec handler is registered for "ls"'])])
     failed.requests = [*UNKNOWN, request("create", UNSCHEDULABLE, 101, subresource="exec")]
-    lines = text.describe_problems(source.reference, source.exploration).splitlines()
+    lines = text.describe_problems(source.reference).splitlines()
     assert [line[:40] for line in lines] == [
         "crdkit: there is nothing to explore, sin",
         "  the operator needs the CRD monitors. A",
@@ -92,9 +93,7 @@ def test_all_problems_are_listed_at_once_with_the_errors_and_the_advice_for_each
         "  Pod default/a-0 is unschedulable. Add ",
         "  after step 1, the wait for Ready has t",
         "What the API server saw:",
-        "  Stuck:",
-        "Likely causes:",
-        "  It cannot reach a host. Allow a server",
+        "  The trace has no rejected request or d",
         "The operator's last output:",
         "  ERROR the handler failed OSError: Conn",
         "  ERROR a is forbidden: User b",
@@ -103,22 +102,46 @@ def test_all_problems_are_listed_at_once_with_the_errors_and_the_advice_for_each
 
 
 @pytest.mark.parametrize(
-    ("sample", "requests", "has_events", "is_broken"),
+    ("requests", "details", "is_broken"),
     [
-        (kite(), [request("patch", kite())], False, False),
-        (kite(), [request("patch", kite(), subresource="status")], False, False),
-        (kite(), [], True, False),
-        (kite(), [request("get", kite())], False, True),
-        (RETRYING, [request("patch", kite())], True, True),
-        (RETRYING, [request("create", config("1"), 201)], True, False),
+        ([request("patch", kite())], {}, False),
+        ([request("patch", kite(), subresource="status")], {}, False),
+        ([], {"has_events": True}, False),
+        ([request("get", kite())], {}, True),
+        ([request("patch", kite())], {"output": repeated("no manifests")}, True),
+        ([request("patch", kite()), request("create", config("1"), 422)], {}, True),
+        ([request("create", config("1"), 201)], {"output": repeated("no database")}, False),
     ],
 )
-def test_any_write_but_the_record_of_a_failed_handler_makes_an_operator_worth_exploring(
-    sample: dict, requests: list[Request], has_events: bool, is_broken: bool
+def test_an_operator_is_worth_exploring_if_it_creates_an_object_or_writes_without_failing(
+    requests: list[Request], details: dict, is_broken: bool
 ) -> None:
-    applied = step([sample], requests=requests, has_events=has_events)
-    reference = evaluator_of([trace(ReferenceRun(0), applied)]).reference
-    assert (reference.problems, reference.is_broken) == ([], is_broken)
+    applied = step([kite()], requests=requests, **details)
+    assert evaluator_of([trace(ReferenceRun(0), applied)]).reference.is_broken == is_broken
+
+
+RAISED = Line(1, "[ERROR] Handler 'create' failed with an exception and will try again in 60 seconds: 'size'")
+GAVE_UP = Line(1, "[ERROR] Handler 'create' failed permanently: no size")
+
+
+@pytest.mark.parametrize(
+    ("sample", "output", "ignore", "finality"),
+    [
+        (RETRYING, [RAISED], [], [True]),
+        (RETRYING, [RAISED], ["Log: *Handler 'create' failed with an exception*"], [False]),
+        (RETRYING, [], [], [False]),
+        (RETRYING, [RAISED], ["Kite: unfinished"], []),
+        (kite(), [RAISED], [], []),
+        (kite(), [GAVE_UP], [], [True]),
+        (make("Kite", metadata={"deletionTimestamp": "2027-01-15T08:00:00Z"}), [GAVE_UP], [], []),
+    ],
+)
+def test_a_handler_that_has_failed_is_a_problem_at_once_and_one_that_waits_only_at_the_timeout(
+    sample: dict, output: list[Line], ignore: list[str], finality: list[bool]
+) -> None:
+    applied = step([sample], output=output)
+    found = soundness.problems_of(trace(ReferenceRun(0), applied), applied, Ignore(ignore))
+    assert [problem.is_final for problem in found] == finality
 
 
 def test_a_pod_that_waits_for_a_claim_needs_no_nodes() -> None:

@@ -110,7 +110,7 @@ def evaluator(*runs: Objects, ignore: Sequence[str] = (), disabled: str = "", gi
 def evaluator_of(
     traces: list[Trace], ignore: Sequence[str] = (), disabled: str = "", given: Sequence[str] = ()
 ) -> Evaluator:
-    outlines = [StepOutline(own.title, 1, []) for own in traces[0].steps]
+    outlines = [StepOutline(own.title, 1) for own in traces[0].steps]
     exploration = Exploration("scenario.yaml", outlines, given=frozenset(given), traces=traces)
     return Evaluator(exploration, list(ignore), frozenset(disabled.split()))
 

@@ -10,9 +10,8 @@ import threading
 import time
 import traceback
 import urllib.error
-import urllib.request
 
-from plain_client import TLS, TOKEN, URL, send
+from plain_client import send
 
 BUGS = sys.argv[1:]
 DONE = set()
@@ -149,6 +148,9 @@ def reconcile(kite):
         apply("namespaces", "", "leak", {"apiVersion": "v1", "kind": "Namespace"})
     if "loops" in BUGS and spec["lines"] == 2:
         threading.Timer(0.2, WORK.put, [(namespace, name)]).start()
+    if "stamps" in BUGS and spec["lines"] == 2:
+        time.sleep(1.1 if "checked" in kite.get("status", {}) else 0)
+        status["checked"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     if "destroys" in BUGS and spec["lines"] == 2 and kite["metadata"]["generation"] > 1:
         status["error"] = "failed to recreate the StatefulSet"
         if current:
@@ -183,16 +185,10 @@ def lead():
 def main():
     if "lease" in BUGS:
         lead()
-    if "discovery" in BUGS:
-        try:
-            request = urllib.request.Request(f"{URL}/apis/apps/v1", headers={"Authorization": f"Bearer {TOKEN}"})
-            urllib.request.urlopen(request, context=TLS)
-        except urllib.error.HTTPError:
-            BUGS.append("idle")
     for resource in CACHE:
         threading.Thread(target=watch, args=[resource], daemon=True).start()
     while True:
-        if (kite := CACHE["kites"].get(key := WORK.get())) and "idle" not in BUGS:
+        if kite := CACHE["kites"].get(key := WORK.get()):
             try:
                 reconcile(kite)
             except KeyError:

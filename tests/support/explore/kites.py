@@ -10,7 +10,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from crdkit.explore.traces.trace import Exploration
 from scripts.support import ROOT
+from tests.support.explore import recordings
 
 HURRIED = """
 from crdkit.cli.main import main
@@ -24,11 +26,24 @@ explorer.REFERENCE_RUNS = 2
 waiting._GRACE_SECONDS = 1
 main(prog_name="crdkit")
 """
+_RECORDING = f"""
+import pathlib, sys
+sys.path.append({str(ROOT)!r})
+from crdkit.cli import exploration
+from tests.support.explore import recordings
+
+def explore(*arguments, original=exploration.explore):
+    evaluator = original(*arguments)
+    recordings.save(evaluator.exploration, "runs", pathlib.Path())
+    return evaluator
+
+exploration.explore = explore
+{HURRIED}
+"""
 CRDKIT = (sys.executable, "-c", HURRIED)
 KITE_OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("kite_operator.py")))
 LAMP_OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("lamp_operator.py")))
 PROGRAM = shlex.join(KITE_OPERATOR)
-RECORDINGS = ROOT / "tests/explore/recordings"
 CRD = """\
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -159,19 +174,14 @@ CASES = {
     "ignores": Case(
         "ignores",
         "edits",
-        [
-            "warning: After an edit of spec.nodeSelector, StatefulSet default/a differs from a fresh install in spec.template.spec.nodeSelector[example.com/edited]",
-            "warning: After an edit of spec.lines, ConfigMap default/a differs from a fresh install in data.lines",
-        ],
+        ["warning: After an edit of spec.nodeSelector or spec.lines, the operator changes none of its objects"],
         "edits: 2 differed, 3 passed",
     ),
     "only-creates": Case(
         "only-creates",
         "edits",
         [
-            "warning: After an edit of spec.nodeSelector, StatefulSet default/a differs from a fresh install in spec.template.spec.nodeSelector[example.com/edited]",
-            "warning: After an edit of spec.annotations, ConfigMap default/a differs from a fresh install in metadata.annotations[example.com/edited]",
-            "warning: After an edit of spec.lines, ConfigMap default/a differs from a fresh install in data.lines",
+            "warning: After an edit of spec.annotations, spec.nodeSelector or spec.lines, the operator changes none of its objects"
         ],
         "edits: 3 differed, 2 passed",
     ),
@@ -184,7 +194,7 @@ CASES = {
         ["warning: In a fresh install, a request for Kite.example.com default/a does not succeed"],
         "reference: 1 differed; edits: 1 passed",
     ),
-    "cascades": Case("", "drift:foreground drift:orphan", [], "drift: 2 passed"),
+    "cascades": Case("", "drift:foreground", [], "drift: 1 passed"),
     "undead": Case(
         "undead",
         "drift:foreground",
@@ -263,6 +273,14 @@ CASES = {
         ["error: After an edit of spec.lines, the operator never stops writing ConfigMap default/a"],
         "edits: 1 failed",
     ),
+    # Only a timestamp changes, about once a second.
+    "stamps": Case(
+        "stamps",
+        LINES,
+        ["error: After an edit of spec.lines, the operator never stops writing Kite.example.com default/a"],
+        "edits: 1 failed",
+        ["scenario.yaml", "--recovery-timeout=10s"],
+    ),
     "refuses": Case(
         "refuses",
         LINES,
@@ -295,7 +313,7 @@ CASES = {
         "no-drift",
         "drift:delete",
         [
-            "warning: After someone deletes a child, the operator does not create ConfigMap default/a and StatefulSet default/a again"
+            "warning: After someone deletes or changes a child, the operator does not repair ConfigMap default/a and StatefulSet default/a"
         ],
         "drift: 2 differed",
     ),
@@ -303,12 +321,6 @@ CASES = {
         "cache",
         "faults:lag:1:watch:configmaps",
         ["warning: With a slow watch, there are more of ConfigMap default/a-* than in a fresh install"],
-        "faults: 1 differed",
-    ),
-    "discovery": Case(
-        "discovery",
-        "faults:discovery",
-        ["warning: After a failed discovery request, ConfigMap default/a does not exist, unlike in a fresh install"],
         "faults: 1 differed",
     ),
     "rewind": Case(
@@ -335,7 +347,7 @@ CASES = {
     "lamp-correct": lamp(
         "",
         "edits drift neighbors names",
-        "edits: 1 differed, 2 passed; drift: 16 passed; neighbors: 7 passed; names: 4 differed, 1 passed",
+        "edits: 1 differed, 2 passed; drift: 13 passed; neighbors: 2 passed; names: 4 differed, 1 passed",
         "warning: With a guessed value for spec.keySecret, even a fresh install logs an error or creates nothing",
         "warning: If the name of a Lamp has 63 characters with hyphens, a dot or 2 more, ConfigMap default/desk-settings has no counterpart",
     ),
@@ -344,12 +356,6 @@ CASES = {
         "reference drift:namespace",
         "reference: 1 failed; drift: 1 passed",
         "error: In a fresh install, the deletion of the custom resource leaves ClusterRole lamp-default-desk",
-    ),
-    "lamp-takeover": lamp(
-        "takeover",
-        "neighbors:existing:ConfigMap",
-        "neighbors: 1 differed",
-        "warning: If the name of a child is taken, the operator overwrites or deletes the user's ConfigMap default/desk-settings",
     ),
     "lamp-stale": lamp(
         "stale",
@@ -378,8 +384,8 @@ CASES = {
     "lamp-names": lamp(
         "any-name",
         "names:Lamp/desk:dot",
-        "names: 1 failed, 1 passed",
-        "error: If the name of a Lamp has a dot, the server rejects a write to Service default/with.dot-web",
+        "names: 1 differed, 1 passed",
+        "warning: If the name of a Lamp has a dot, the server rejects a write to Service default/with.dot-web",
     ),
     "lamp-namespace": lamp(
         "farewell",
@@ -400,23 +406,11 @@ CASES = {
         "warning: After an edit of Secret default/license, Secret default/desk-key differs from a fresh install in data.key",
         "warning: If a dependency is created after the custom resource, ConfigMap default/desk-settings does not exist, unlike in a fresh install",
     ),
-    "lamp-wipes": lamp(
-        "wipes",
-        "drift:add",
-        "drift: 2 differed",
-        "warning: After another client adds an annotation or a container, the operator removes the addition from Deployment default/desk",
-    ),
-    "lamp-fights": lamp(
-        "fights",
-        "drift:inject",
-        "drift: 1 failed",
-        "error: If a webhook injects a container, the operator never stops writing Deployment default/desk",
-    ),
     "lamp-no-repair": lamp(
         "no-repair",
         "drift:change:ClusterRole",
         "drift: 1 differed",
-        "warning: After a manual change, the operator keeps the change in ClusterRole lamp-default-desk",
+        "warning: After someone deletes or changes a child, the operator does not repair ClusterRole lamp-default-desk",
     ),
     # Its Lease never expires and its port is fixed. The new release changes the template of the Kite's pods.
     "in-pod": Case(
@@ -443,14 +437,15 @@ def write_files(directory: Path) -> None:
         (directory / name).write_text(content)
 
 
-def record(case: Case, directory: Path) -> Path:
-    """Explore a case in an empty directory, and return the file with its traces."""
+def record(case: Case, directory: Path) -> Exploration:
+    """Explore a case in an empty directory, and return the results of its runs."""
     write_files(directory)
-    arguments = [*case.arguments, "--recovery-timeout=3s", "--save=traces.gz"]
+    arguments = list(case.arguments)
     arguments += [f"--only={selector}" for selector in case.only.split()]
     if not any(argument.startswith("--exec") for argument in case.arguments):
         arguments += ["--", *case.operator, *case.bugs.split()]
-    result = run_explore(*arguments, directory=directory)
-    assert (directory / "traces.gz").exists(), result.stderr
+    command = [sys.executable, "-c", _RECORDING, "explore", "--recovery-timeout=3s", *arguments]
+    result = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
+    assert (directory / "runs.gz").exists(), result.stderr
     assert "internal error" not in result.stderr, result.stderr
-    return directory / "traces.gz"
+    return recordings.load("runs", directory)

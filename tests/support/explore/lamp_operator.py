@@ -74,37 +74,20 @@ def children(lamp, key):
 
 
 def write(lamp, resource, name, content):
-    """Make an object as it should be. Return why that is not allowed, or None."""
+    """Make an object as it should be."""
     metadata = lamp["metadata"]
     namespace = "" if resource == "clusterroles" else metadata["namespace"]
     current = get(resource, namespace, name)
-    is_foreign = current and OWNER not in current["metadata"].get("labels", {})
-    if is_foreign and "takeover" not in BUGS:
-        return f"{name} exists and belongs to someone else"
-    if current and namespace and not current["metadata"].get("ownerReferences") and is_deleted(lamp):
-        return None  # The garbage collector has orphaned the object since the Lamp was read.
     api_version, kind = KINDS[resource]
     obj = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "labels": {OWNER: "lamp"}}, **content}
     if namespace:
         owner = {"apiVersion": "example.com/v1", "kind": "Lamp", "name": metadata["name"], "uid": metadata["uid"]}
         obj["metadata"]["ownerReferences"] = [owner]
     if current and "shared-config" in BUGS and resource == "configmaps":
-        return None
+        return
     if current and "no-repair" in BUGS and WRITTEN.get((resource, namespace, name)) == obj:
-        return None
-    if current and resource == "deployments":
-        template = current["spec"]["template"]
-        if "fights" in BUGS and len(template["spec"]["containers"]) > 1:
-            obj["metadata"]["annotations"] = {"repaired": current["metadata"]["resourceVersion"]}
-        if "wipes" in BUGS and "added-by-user" in json.dumps(template):
-            send("PUT", resource, namespace, f"/{name}", obj)
+        return
     apply(resource, namespace, obj, current)
-    return None
-
-
-def is_deleted(lamp):
-    latest = get("lamps", lamp["metadata"]["namespace"], lamp["metadata"]["name"])
-    return latest is None or "deletionTimestamp" in latest["metadata"]
 
 
 def apply(resource, namespace, obj, current):
@@ -138,6 +121,8 @@ def key_of(lamp):
     """Return the key in the user's Secret, or None."""
     secret = get("secrets", lamp["metadata"]["namespace"], lamp["spec"]["keySecret"])
     key = secret and secret["data"]["key"]
+    if "logs" in BUGS:
+        print(f"ERROR the key is {key}")
     if "reads-once" in BUGS:
         return FIRST_KEYS.setdefault(lamp["metadata"]["uid"], key)
     return key
@@ -152,8 +137,7 @@ def reconcile(lamp):
         return "the Secret with the key does not exist"
     patch(lamp, {"metadata": {"finalizers": [FINALIZER]}})
     for resource, (name, content) in children(lamp, key).items():
-        if problem := write(lamp, resource, name, content):
-            return problem
+        write(lamp, resource, name, content)
     return None
 
 

@@ -17,10 +17,8 @@ from crdkit.explore.plans import copies
 from crdkit.explore.plans.samples import Samples, children
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import (
-    Addition,
-    CascadingDeletion,
     Deletion,
-    Injection,
+    ForegroundDeletion,
     LateDependency,
     ManualChange,
     NamespaceDeletion,
@@ -51,56 +49,42 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
     changes: list[PlannedHistory] = []
     for key in named:
         random = {str(path[1]) for other, path in reference.masks.values if other == key and path[0] == "data"}
-        if change := changed_copy(reference.states[step].first(key), random):
+        if change := _changed_field(reference.states[step].first(key), random):
             changes.append(ManualChange(step, key, *change))
         if change := _changed_setting(reference.states[step].first(key)):
             changes.append(ManualChange(step, key, *change))
     custom = frozenset(map(samples.stored_key, samples.custom))
     planned: list[PlannedHistory] = []
     if samples.can_be_repeated:
-        planned += _before_the_samples(samples, reference)
-    planned += _cascading_deletions(custom, reference, step)
-    if named:
-        planned.append(Addition(step, "annotation", frozenset(named), custom))
-    if workloads := [key for key in named if keys.has_rollouts(reference.states[step].first(key))]:
-        planned.append(Addition(step, "container", frozenset(workloads), custom))
+        planned += _before_the_samples(samples)
+    planned += _foreground_deletion(custom, reference, step)
     return [*planned, *interleaved([changes, deletions])]
 
 
-def _cascading_deletions(samples: frozenset[ObjectKey], reference: Reference, step: int) -> Iterator[CascadingDeletion]:
-    """Yield the deletions of the samples with ``--cascade=foreground`` and ``--cascade=orphan``, where they make sense.
+def _foreground_deletion(samples: frozenset[ObjectKey], reference: Reference, step: int) -> list[ForegroundDeletion]:
+    """Return the deletion of the samples with ``--cascade=foreground``, if a child can make it last.
 
-    Both need a child that a sample owns. A foreground deletion also needs a child with ``blockOwnerDeletion`` and a
-    fixed name, which crdkit holds with a finalizer, so that the operator has time to see the deletion.
+    That needs a child with ``blockOwnerDeletion`` and a fixed name, which crdkit holds with a finalizer, so that the
+    operator has time to see the deletion.
     """
     state = reference.states[step]
     uids = {uid_of(state.first(key)) for key in samples & state.keys}
-    owners = {}
-    for key in children(reference, step):
-        for owner in items_at(state.first(key), "metadata", "ownerReferences"):
-            if owner["uid"] in uids:
-                owners[key] = owner
-    blocking = [key for key, owner in owners.items() if owner.get("blockOwnerDeletion") and not keys.is_pattern(key)]
-    if blocking:
-        yield CascadingDeletion(step, samples, held=blocking[-1])
-    if owners:
-        yield CascadingDeletion(step, samples)
+    for key in reversed(children(reference, step)):
+        owners = items_at(state.first(key), "metadata", "ownerReferences")
+        if not keys.is_pattern(key) and any(
+            owner["uid"] in uids and owner.get("blockOwnerDeletion") for owner in owners
+        ):
+            return [ForegroundDeletion(step, samples, key)]
+    return []
 
 
-def _before_the_samples(samples: Samples, reference: Reference) -> Iterator[PlannedHistory]:
-    """Yield the histories that must act before the samples exist, and so create the samples themselves.
-
-    These are a late dependency, the deletion of a namespace and, if the samples lead to pods, an injected container.
-    """
+def _before_the_samples(samples: Samples) -> Iterator[PlannedHistory]:
+    """Yield the histories that create the samples themselves: a late dependency, and the deletion of a namespace."""
     step = samples.last_step
     for dependency in (*samples.dependencies(), *samples.referenced()):
         yield LateDependency(step, samples.stored_key(dependency), dependency)
     if copy := copies.in_other_namespace(samples):
         yield NamespaceDeletion(step, copies.OTHER_NAMESPACE, *copy)
-    state = reference.states[step]
-    if len(state.of_kind(keys.POD)) > len(reference.states[0].of_kind(keys.POD)):
-        workloads = [key.group_kind for key in children(reference, step) if keys.has_rollouts(state.first(key))]
-        yield Injection(step, frozenset([keys.POD, *workloads]))
 
 
 def _changed_setting(obj: JsonObject) -> tuple[FieldPath, JsonObject] | None:
@@ -116,7 +100,7 @@ def _changed_setting(obj: JsonObject) -> tuple[FieldPath, JsonObject] | None:
     return None
 
 
-def changed_copy(obj: JsonObject, skipped: set[str]) -> tuple[FieldPath, JsonObject] | None:
+def _changed_field(obj: JsonObject, skipped: set[str]) -> tuple[FieldPath, JsonObject] | None:
     """Return a field that a person might change in an object, and a copy of the object with that change.
 
     Return None if there is no such field. ``skipped`` has the keys of ``data`` to leave alone.

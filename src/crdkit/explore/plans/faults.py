@@ -1,8 +1,8 @@
 """Plans the faults, from the requests that the operator has sent in the references.
 
 `histories.FAULT_TYPES` describes each type of fault. A write of the references gets the types ``error``, ``kill``,
-``lost`` and, unless it is in the last step, ``down``. The types ``lag``, ``stale`` and ``rewind`` need a resource that
-the operator watches or lists from a cache. The type ``discovery`` applies to its discovery requests.
+``lost`` and, unless it is in the last step, ``down``. The type ``lag`` needs a resource that the operator watches, and
+``rewind`` one that it lists from a cache.
 """
 
 from __future__ import annotations
@@ -18,15 +18,10 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import FAULT_TYPES, InjectedFault
 from crdkit.explore.traces.requests import Request, Target
-from crdkit.explore.traces.trace import StepTrace, Trace
+from crdkit.explore.traces.trace import Trace
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks
 
-_MAX_DISCOVERY_REPEATS: Final = 3
-"""How many repeats of one discovery request, such as ``GET /apis``, each get a fault.
-
-It only bounds the number of histories. Later repeats are not disturbed.
-"""
 _UPDATES: Final = ("update", "patch")
 
 
@@ -37,9 +32,8 @@ def plan(reference: Reference) -> list[InjectedFault]:
     operator's start come last. The list begins with the operator's first write for a sample, even if that is an update.
     That write often adds a finalizer, and its failure can keep the operator from all other writes.
     """
-    traces = reference.traces
     writes = _writes_to_disturb(reference)
-    requests = [request for trace in traces for step in trace.steps for request in step.requests]
+    requests = [request for trace in reference.traces for step in trace.steps for request in step.requests]
     creates = {request.target for request in requests if request.is_create}  # An apply is a patch.
     first = next((write for write in writes if write.step), None)
     writes.sort(
@@ -51,13 +45,10 @@ def plan(reference: Reference) -> list[InjectedFault]:
 
     planned = [replace(write, type=name) for name in ("kill", "lost") for write in writes]
     planned += [replace(write, type="down") for write in writes if write.step < last_step]
-    for (step, resource), write in {(write.step, write.target.group_resource): write for write in writes}.items():
-        if resource in stale_lists:
-            planned.append(replace(write, type="stale"))
+    for step, resource in dict.fromkeys((write.step, write.target.group_resource) for write in writes):
         if resource in watched and step:
             planned.append(InjectedFault("lag", step, Target("watch", *resource)))
     planned += _rewinds(reference, list(stale_lists.values()))
-    planned += _discovery(traces[0].steps[0], requests)
     by_type = [[fault for fault in planned if fault.type == name] for name in FAULT_TYPES]
     errors = [replace(write, type="error") for write in sorted(writes, key=lambda write: write != first)]
     return [*errors, *interleaved(by_type)]
@@ -129,18 +120,3 @@ def _rewinds(reference: Reference, stale_lists: Sequence[Request]) -> Iterator[I
             versions = current
         for step, earlier in sorted(rewinds):
             yield InjectedFault("rewind", step, Target("list", *request.target.group_resource), earlier)
-
-
-def _discovery(start: StepTrace, requests: Sequence[Request]) -> Iterator[InjectedFault]:
-    """Yield the discovery requests at the start, apart from those for API groups that the operator does not use."""
-    groups = {request.target.group for request in requests if request.target.resource}
-    counts: Counter[Target] = Counter()
-    for request in start.requests:
-        if request.target.resource:
-            continue
-        root, _, rest = request.target.name.strip("/").partition("/")
-        group = rest.partition("/")[0]
-        if root != "apis" or not group or group in groups:
-            counts[request.target] += 1
-            if counts[request.target] <= _MAX_DISCOVERY_REPEATS:
-                yield InjectedFault("discovery", 0, request.target, counts[request.target], request.user)

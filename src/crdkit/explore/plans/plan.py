@@ -43,7 +43,7 @@ def plan(setup: Setup, reference: Reference, exploration: Exploration) -> int:
         if is_history and not any(selects(selector, history.id) for history in planned):
             raise ExploreError(f"no history matches --only {selector}")
     exploration.plan = _selected(planned, only) if only else planned
-    exploration.omissions = list(_omissions(samples, reference, only))
+    exploration.omissions += _omissions(samples, reference, only)
     if setup.kube.in_place_of:
         exploration.omissions.append(
             f"Kubernetes {setup.kube.in_place_of}, since crdkit has emulated {setup.kube.release} instead"

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers.report.baseline import Baseline, Entry, identity_of
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.explore.traces.histories import selects
-from crdkit.explore.traces.trace import IN_ALTERNATIVE, Exploration
+from crdkit.explore.traces.trace import Exploration
 from crdkit.explore.verdicts.differences import FROM_LOG, DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result
 from crdkit.explore.verdicts.verdict import Observation
@@ -48,7 +48,7 @@ def entry_of(observation: Observation, exploration: Exploration) -> Finding:
     line = exploration.steps[observation.step.index].line
     severity = Severity.ERROR if difference.error else Severity.WARNING
     path = FieldPath(0 if isinstance(step, int) else step for step in difference.path)
-    return Finding(subject, line, severity, field_text(path), exploration.qualified(message), difference.rule.value)
+    return Finding(subject, line, severity, field_text(path), message, difference.rule.value)
 
 
 def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding]:
@@ -70,7 +70,7 @@ def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding
 
 def _gap(result: Result, exploration: Exploration) -> Finding:
     """Return the entry which says that a history was not finished when the baseline was written."""
-    subject = Subject(exploration.file, 0, exploration.qualified(result.history.id))
+    subject = Subject(exploration.file, 0, result.history.id)
     return Finding(subject, 1, Severity.NOTE, "", "the history was not finished", _NOT_COVERED)
 
 
@@ -80,13 +80,7 @@ class Accepted:
     def __init__(self, baseline: Baseline, exploration: Exploration) -> None:
         self._baseline = baseline
         self._exploration = exploration
-        self._entries = [
-            entry
-            for entry in baseline.entries
-            if entry.message == exploration.qualified(entry.message.partition(IN_ALTERNATIVE)[0])
-        ]
-        """The entries for the alternative that was explored."""
-        of_references = [entry for entry in self._entries if entry.message.startswith(f"reference{_SEPARATOR}")]
+        of_references = [entry for entry in baseline.entries if entry.message.startswith(f"reference{_SEPARATOR}")]
         self._of_references = {_symptom(entry): entry for entry in of_references if entry.rule in _SHOWN_BY_ONE_RUN}
         self.found: set[Entry] = set()
         """The entries that have matched an observation."""
@@ -109,7 +103,7 @@ class Accepted:
     def gone(self, results: Sequence[Result]) -> list[str]:
         """Describe the entries that have not been found, although all histories that could show them were tried."""
         unfinished = [result.history.id for result in results if result.incomplete]
-        unused = [entry for entry in self._entries if entry not in self.found]
+        unused = [entry for entry in self._baseline.entries if entry not in self.found]
         return sorted(_describe(entry) for entry in unused if _is_tried(entry, unfinished, self._exploration))
 
 

@@ -14,13 +14,14 @@ from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.explore.traces.histories import Edit, History, Renaming
 from crdkit.explore.traces.output import logged_errors
 from crdkit.explore.traces.trace import Phase, StepTrace
-from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, Difference, DifferenceRule, Error
+from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, OF_OBJECTS, Difference, DifferenceRule, Error
 from crdkit.explore.verdicts.verdict import Observation
 
 _BY_SIMPLICITY: Final = ("reference", "edits", "drift", "neighbors", "names", "upgrade", "faults")
 """The checks, beginning with the one whose histories are the easiest to understand and to repeat by hand."""
 _ONE_REMEDY: Final = (*CONVENTIONS, DifferenceRule.LEFTOVER, DifferenceRule.OVERLAPPING_SELECTOR)
 """The rules that make a single finding for all objects, since one fix, such as setting owners, usually covers all."""
+_HANDLER_FAILURES: Final = (DifferenceRule.EXCEPTION, DifferenceRule.UNFINISHED)
 
 
 class Occurrence(NamedTuple):
@@ -54,10 +55,23 @@ def group(by_history: Iterable[Sequence[Observation]]) -> list[list[Occurrence]]
         history = occurrence.history
         if (DifferenceRule.CRASH, None) in groups and key == (DifferenceRule.CRASH, history.topic):
             key = (DifferenceRule.CRASH, None)  # The operator also exits without any history.
+        if occurrence.lead.difference.symptom in groups:
+            key = occurrence.lead.difference.symptom  # A warning may be what another history shows to be an error.
         if key not in groups and isinstance(history, Renaming) and not history.is_plain:
-            key = (history.topic, occurrence.lead.difference.error)  # One rule for the name fixes all of these.
+            key = history.topic  # One rule for the name fixes all of these.
         groups.setdefault(key, []).append(occurrence)
     return sorted(groups.values(), key=lambda members: _likelihood(members[0]))
+
+
+def is_unapplied_edit(observation: Observation) -> bool:
+    """Return whether a warning follows an edit, or its undoing, for which the operator has changed no other object."""
+    history = observation.trace.history
+    step = observation.step
+    if not isinstance(history, Edit) or step.phase is Phase.SCENARIO or observation.difference.rule not in OF_OBJECTS:
+        return False
+    written = {request.key for request in step.requests if request.changed}
+    # A status that is wrong although the operator has written it has another cause.
+    return not written if observation.difference.is_record else written <= {history.sample}
 
 
 def is_of_failed_guess(observation: Observation) -> bool:
@@ -84,43 +98,39 @@ def _has_created(step: StepTrace) -> bool:
 def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
     """Yield the occurrences for the observations of one history.
 
-    In a step with errors, each error is an occurrence, and the warnings go with the first error as its likely
-    consequences. In a step with only warnings, each rule in `_ONE_REMEDY` makes an occurrence, and the other warnings
-    make one together. In a fresh install without a crash, each observation stands alone.
+    In each step, every error is an occurrence, and so is each rule in `_ONE_REMEDY`. The other warnings go with the
+    first error as its likely consequences, or else make one occurrence together.
     """
     ordered = sorted(observations, key=lambda observation: (observation.step.title, observation.difference.rank))
     for members in grouped(ordered, lambda observation: observation.step.title).values():
-        has_crash = any(observation.difference.error is Error.CRASH for observation in members)
-        if members[0].is_in_fresh_install and not has_crash:  # No edit or fault is their common cause.
-            yield from map(Occurrence, members)
-            continue
         errors = [observation for observation in members if observation.difference.error]
         warnings = [observation for observation in members if not observation.difference.error]
+        by_remedy = grouped(warnings, lambda warning: frozenset(_ONE_REMEDY) & {warning.difference.rule})
         if errors:
-            yield Occurrence(errors[0], warnings)
+            yield Occurrence(errors[0], by_remedy.pop(frozenset(), ()))
             yield from map(Occurrence, errors[1:])
-            continue
-        by_remedy = grouped(warnings, lambda warning: frozenset(_ONE_REMEDY) & {warning.difference.rule}).values()
-        yield from (Occurrence(lead, others) for lead, *others in by_remedy)
+        yield from (Occurrence(lead, others) for lead, *others in by_remedy.values())
 
 
-def _simplicity(occurrence: Occurrence) -> tuple[bool, bool, int]:
-    """Return a sort key that puts first the history which asks the least of the operator."""
+def _simplicity(occurrence: Occurrence) -> tuple[bool, bool, bool, int, bool]:
+    """Return a sort key that puts errors first, and then the history which asks the least of the operator."""
     lead = occurrence.lead
     is_plain = isinstance(occurrence.history, Renaming) and occurrence.history.is_plain
     return (
+        lead.difference.error is None,
         not lead.is_in_fresh_install,
         not is_plain,
         _BY_SIMPLICITY.index(occurrence.history.check),
+        not lead.trace.recordings,
     )
 
 
 def _key(occurrence: Occurrence) -> object:
     """Return the key that the occurrences of one finding share.
 
-    Crashes are grouped by their stack trace, and errors and logged failures by their symptom. Other warnings are
-    grouped by check, rule, object and top-level field, such as the ``spec`` of one Deployment after edits. Without a
-    field, the kind is enough: ClusterSecret misses a Secret in the same way in each namespace.
+    Crashes are grouped by their stack trace, and errors and logged failures by their symptom. A warning is grouped
+    within its check: by the exception or the unfinished handler beside it, or else by its object and top-level field,
+    such as the ``spec`` of one Deployment. What the operator has destroyed is never grouped with what it has omitted.
     """
     lead = occurrence.lead
     difference = lead.difference
@@ -133,30 +143,37 @@ def _key(occurrence: Occurrence) -> object:
         traces = [other.signature for other in occurrence.differences if other.rule in FROM_LOG]
         return difference.rule, traces[-1] if traces else occurrence.history.topic
     if difference.error or difference.rule in FROM_LOG:
-        return difference.error, difference.symptom
-    place = (difference.key, difference.path[0]) if difference.path else difference.symptom
-    return occurrence.history.check, difference.rule, place
+        return difference.symptom
+    check = occurrence.history.check
+    failures = [other.signature for other in occurrence.differences if other.rule in _HANDLER_FAILURES]
+    if failures and not difference.is_destructive:
+        return check, failures[0]
+    if is_unapplied_edit(lead):
+        return check, lead.step.phase
+    place: object = None  # After a fault, which objects are missing depends only on the moment.
+    if difference.path:
+        place = (difference.key, difference.path[0])
+    elif check != "faults":
+        place = difference.symptom
+    return check, difference.rule, difference.is_destructive, place
 
 
 def _likelihood(occurrence: Occurrence) -> tuple[object, ...]:
-    """Return a sort key that puts errors first, and then the warnings that have most often been bugs.
+    """Return a sort key that puts errors first, and within each severity what loses data or does the wrong thing.
 
-    Findings in a fresh install come first, led by those from its log. Then come panics. Broken conventions, differences
-    in a status, unusual names and failed guesses come last. Among equals, fewer differing objects come first: if many
-    differ, the operator has probably stopped on purpose at an input that it declines.
+    That is a step which has deleted an object, or has changed a field to a value that a fresh install lacks. Findings
+    in a fresh install and panics follow. Broken conventions, differences in a status and unusual names come last.
     """
     lead = occurrence.lead
     difference = lead.difference
-    is_logged_in_fresh_install = lead.is_in_fresh_install and difference.rule in FROM_LOG
-    objects = {other.key for other in occurrence.differences if not other.is_record}
     return (
         difference.error is None,
         is_of_failed_guess(lead),
+        difference.error is not Error.DELETED_DATA,
+        not any(other.is_destructive for other in occurrence.differences),
         not lead.is_in_fresh_install,
-        not is_logged_in_fresh_install,
         difference.rule is not DifferenceRule.PANIC,
+        occurrence.history.check == "names",
         difference.rule in CONVENTIONS,
         difference.is_record,
-        occurrence.history.check == "names",
-        len(objects),
     )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
@@ -13,18 +13,17 @@ from crdkit.checkers.report.baseline import Baseline
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.explore.report import baseline, groups, timeline
-from crdkit.explore.report.advice import advice_for
+from crdkit.explore.report import baseline, evidence, groups, sections
 from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.titles import title_of
 from crdkit.explore.traces.histories import selects
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.keys import describe
-from crdkit.explore.traces.trace import Exploration
 from crdkit.explore.verdicts.differences import Difference, Error
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import Observation
+from crdkit.testing.traces import files
 
 _MAX_ACCEPTING_ENTRIES: Final = 4
 """The most fields that a suggested ``--ignore`` lists. With more, it names the histories, to stay short."""
@@ -52,15 +51,11 @@ class FindingGroup:
     """The steps that show the finding, the simplest history first. The attributes below describe that first one."""
     runs: int
     """The number of runs that have shown it."""
-    advice: str
-    """For a finding in a fresh install, its likely cause, if that is known."""
-    explanation: str
-    """A sentence if the operator has changed nothing in the object that differs."""
-    writes: list[str]
-    conditions: list[str]
-    """The last writes to the finding's own objects, and their conditions at the end of the step."""
-    last_words: list[str]
+    statements: list[str]
+    """What the operator has said in conditions, in its log and in Events."""
     replay: str
+    viewer: str = ""
+    """The command that shows the run in the trace, once that has been saved."""
 
     @property
     def lead(self) -> Observation:
@@ -101,14 +96,12 @@ class ExplorationReport:
         self.exploration = evaluator.exploration
         self.reference = evaluator.reference
         self.ignore = evaluator.policy.ignore
+        self.hide = evaluator.hide
         self.results = evaluator.results()
+        self.internal_errors = evaluator.internal_errors
         self.interference = _describe_interference(evaluator.interference) if evaluator.interference else ""
         """A description of how edits that shared a run have affected each other, or an empty string."""
-        self.omissions = [
-            *self.exploration.omissions,
-            *self.exploration.omitted_alternatives,
-            *_uncompared_objects(self.reference),
-        ]
+        self.omissions = [*self.exploration.omissions, *_uncompared_objects(self.reference)]
         """A description of each thing that could not be checked, with the reason."""
         self.accepted: int | None = None
         """The number of differences that the baseline has accepted, if there is one."""
@@ -116,7 +109,7 @@ class ExplorationReport:
         """The differences in the baseline that no longer occur."""
         self._uncovered: set[str] = set()
         """The IDs of the histories that were not finished when the baseline was written."""
-        self.unchecked_errors = self._add_coverage(Report()).unchecked_errors() if fail_on_unchecked else []
+        self.unchecked_errors = self._coverage().unchecked_errors() if fail_on_unchecked else []
         if load_baseline:
             self._apply_baseline(load_baseline)
         self.findings = self._findings()
@@ -125,15 +118,24 @@ class ExplorationReport:
         """Return the results with one of some statuses."""
         return [result for result in self.results if result.status in statuses]
 
-    def add_to(self, report: Report) -> None:
-        """Add the results to a report for the formats and the exit status that all commands share.
+    def save_trace(self, path: Path) -> None:
+        """Write the runs that the findings refer to, and a reference run, to a trace file. Raises `OSError`."""
+        files.append(path, sections.of_reference(self.reference))
+        for finding in self.findings:
+            if lines := list(sections.of_finding(finding.lead, finding.label, finding.title, self.reference)):
+                files.append(path, lines)
+                finding.viewer = shlex.join(["crdkit", "ui", str(path), "--test", finding.label])
+
+    def common(self) -> Report:
+        """Return the results for the formats and the exit status that all commands share.
 
         Each history is a subject. If it has a difference, the finding is at the line of that step in the scenario file.
         """
-        self._add_coverage(report)
+        report = self._coverage()
         for group in self.findings:
             report.findings += [self._history_finding(occurrence, group) for occurrence in group.occurrences]
         report.findings += self.unchecked_errors
+        return report
 
     def exemption_uses(self) -> dict[str, dict[str, Difference]]:
         """Return the differences that were treated as noise, so that the report can disclose them.
@@ -190,19 +192,20 @@ class ExplorationReport:
         self.accepted = len(accepted.found)
         if not self.reference.is_broken:
             self.gone = accepted.gone(self.results)
-        still_unchecked = self._add_coverage(Report()).unchecked_errors()
+        still_unchecked = self._coverage().unchecked_errors()
         errors = [error for error in self.unchecked_errors if not known.accepts(error)]
         self.unchecked_errors = [error for error in errors if error in still_unchecked]
 
     def _subject(self, name: str, number: int = 0) -> Subject:
-        return Subject(self.exploration.file, number, self.exploration.qualified(name))
+        return Subject(self.exploration.file, number, name)
 
-    def _add_coverage(self, report: Report) -> Report:
-        """Add what was checked and what was not to a report, and return the report."""
+    def _coverage(self) -> Report:
+        """Return a report with what was checked and what was not."""
+        report = Report(noun="history")
         for result in self.results:
             subject = self._subject(result.history.id)
             if result.status in UNCHECKED:
-                report.skip(subject, Unchecked(Reason.INCONCLUSIVE, reason_of(result)))
+                report.skip(subject, Unchecked(Reason.INCONCLUSIVE, self.hide(reason_of(result))))
             else:
                 report.checked.append(subject)
         if not (self.results or self.reference.is_broken):
@@ -219,7 +222,7 @@ class ExplorationReport:
         rule = group.lead.difference.rule.value
         details = {
             "history": str(occurrence.history),
-            "differences": list(map(str, occurrence.differences)),
+            "differences": [self.hide(str(difference)) for difference in occurrence.differences],
             "replay": self._replay(occurrence),
             "accept": group.accepting_options,
         }
@@ -227,9 +230,10 @@ class ExplorationReport:
 
     def _replay(self, occurrence: Occurrence) -> str:
         exploration = self.exploration
-        alternative = ["--alternative", str(exploration.alternative)] if exploration.alternative else []
-        arguments = [*exploration.paths, *exploration.options, *alternative, "--only", occurrence.history.id]
-        return command_line(exploration, arguments)
+        words = ["crdkit", "explore", *exploration.paths, *exploration.options, "--only", occurrence.history.id]
+        if exploration.command:
+            words += ["--", *exploration.command]
+        return shlex.join(words)
 
     def _findings(self) -> list[FindingGroup]:
         """Return the numbered findings: errors, then warnings, then notes.
@@ -249,36 +253,20 @@ class ExplorationReport:
         numbers: Counter[Severity] = Counter()
         for finding in findings:
             numbers[finding.severity] += 1
-            finding.label = self.exploration.qualified(f"{finding.severity.capitalize()} {numbers[finding.severity]}")
+            finding.label = f"{finding.severity.capitalize()} {numbers[finding.severity]}"
         return findings
 
     def _finding(self, severity: Severity, occurrences: list[Occurrence]) -> FindingGroup:
         lead = occurrences[0].lead
-        shown = lead
-        if lead.is_in_fresh_create:
-            shown = replace(lead, trace=replace(lead.trace, steps=lead.trace.fresh), step=lead.trace.fresh[-1])
-        own = timeline.own_objects(occurrences[0], self.reference)
         return FindingGroup(
             label="",
             severity=severity,
             title=title_of([occurrence.lead for occurrence in occurrences], self.results),
             occurrences=occurrences,
             runs=next(result.sightings(lead) for result in self.results if lead in result.confirmed),
-            advice=advice_for(lead.difference.detail, self.exploration) if lead.is_in_fresh_install else "",
-            explanation=timeline.absent_write(shown),
-            writes=timeline.last_writes(shown, own),
-            conditions=list(timeline.conditions(shown.step, own)),
-            last_words=timeline.last_words(shown, self.reference.traces, own),
+            statements=evidence.statements(lead, self.reference.traces),
             replay=self._replay(occurrences[0]),
         )
-
-
-def combined(reports: Sequence[ExplorationReport]) -> Report:
-    """Return the results of all alternatives as the report that all commands share."""
-    shared = Report(noun="history")
-    for report in reports:
-        report.add_to(shared)
-    return shared
 
 
 def _describe_interference(observation: Observation) -> str:
@@ -305,14 +293,6 @@ def _entry_for(difference: Difference) -> str:
         return ""
     # Wildcards replace quotes, which would make the option hard to read, and which a log in JSON escapes.
     return "Log: " + difference.log_pattern[:_MAX_PATTERN_LENGTH].replace("'", "?").replace('"', "*") + "*"
-
-
-def command_line(exploration: Exploration, arguments: Sequence[str]) -> str:
-    """Return a command that explores the same operator with some arguments, quoted for a shell."""
-    words = ["crdkit", "explore", *arguments]
-    if exploration.command:
-        words += ["--", *exploration.command]
-    return shlex.join(words)
 
 
 def _uncompared_objects(reference: Reference) -> Iterator[str]:

@@ -2,76 +2,52 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping, formats
-from crdkit.checkers.report.findings import Finding
-from crdkit.explore.report import baseline, text
-from crdkit.explore.report.report import ExplorationReport, FindingGroup, combined, reason_of
+from crdkit.explore.report import baseline
+from crdkit.explore.report.report import ExplorationReport, FindingGroup, reason_of
 from crdkit.explore.verdicts.evaluator import Result
 
 
-def to_json(reports: Sequence[ExplorationReport]) -> str:
-    """Return the confirmed differences of all alternatives as ``findings``, and the details of each exploration."""
-    entries: list[Finding] = []
-    for report in reports:
-        confirmed = [observation for result in report.results for observation in result.confirmed]
-        entries += dict.fromkeys(baseline.entry_of(observation, report.exploration) for observation in confirmed)
-        entries += report.unchecked_errors
-    details = list(map(_details, reports))
-    content = formats.report_json(replace(combined(reports), findings=entries))
-    content |= {"alternatives": details} if reports[0].exploration.alternative else details[0]
-    return escaping.json(content, whole=(*formats.WHOLE_IN_JSON, "replay", "ignore"))
-
-
-def _details(report: ExplorationReport) -> JsonObject:
-    return {
-        "alternative": report.exploration.alternative,
-        "groups": list(map(_finding_json, report.findings)),
-        "histories": list(map(_result_json, report.results)),
-        "interference": report.interference,
+def to_json(report: ExplorationReport) -> str:
+    """Return the confirmed differences as ``findings``, which can serve as a baseline, and the details of the runs."""
+    confirmed = [observation for result in report.results for observation in result.confirmed]
+    entries = dict.fromkeys(baseline.entry_of(observation, report.exploration) for observation in confirmed)
+    content = formats.report_json(replace(report.common(), findings=[*entries, *report.unchecked_errors]))
+    content |= {
+        "groups": [_finding_json(finding, report) for finding in report.findings],
+        "histories": [_result_json(result, report) for result in report.results],
         "gone": report.gone,
-        "notChecked": report.omissions,
-        "problems": report.reference.problems,
+        "problems": [report.hide(problem.description) for problem in report.reference.problems],
         "unedited": report.exploration.unedited,
-        "varying": text.varying_fields(report.reference),
     }
+    return escaping.json(content, whole=(*formats.WHOLE_IN_JSON, "replay", "trace", "ignore"))
 
 
-def _finding_json(finding: FindingGroup) -> JsonObject:
-    first = finding.occurrences[0]
+def _finding_json(finding: FindingGroup, report: ExplorationReport) -> JsonObject:
     return {
         "severity": finding.severity.value,
         "title": finding.title,
-        "advice": finding.advice,
-        "history": str(first.history),
-        "step": first.lead.step.title,
-        "waited": finding.waited,
-        "differences": list(map(str, first.differences)),
-        "absentWrite": finding.explanation,
-        "runs": finding.runs,
         "histories": list(dict.fromkeys(occurrence.history.id for occurrence in finding.occurrences)),
-        "writes": finding.writes,
-        "conditions": finding.conditions,
-        "output": finding.last_words,
+        "statements": list(map(report.hide, finding.statements)),
         "replay": finding.replay,
+        "trace": finding.viewer,
         "ignore": finding.accepting_entries,
     }
 
 
-def _result_json(result: Result) -> JsonObject:
+def _result_json(result: Result, report: ExplorationReport) -> JsonObject:
     exempted: dict[str, list[str]] = {}
     for verdict in result.verdicts[:1]:
         for name, difference in verdict.exempted:
-            exempted.setdefault(name, []).append(str(difference))
+            exempted.setdefault(name, []).append(report.hide(str(difference)))
     return {
         "id": result.history.id,
-        "history": str(result.history),
         "status": result.status.value,
-        "reason": reason_of(result),
-        "differences": [str(observation.difference) for observation in result.confirmed],
-        "unconfirmed": [str(observation.difference) for observation in result.unconfirmed],
+        "reason": report.hide(reason_of(result)),
+        "differences": [report.hide(str(observation.difference)) for observation in result.confirmed],
+        "unconfirmed": [report.hide(str(observation.difference)) for observation in result.unconfirmed],
         "exempted": exempted,
     }

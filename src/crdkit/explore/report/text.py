@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
@@ -12,26 +13,26 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate, counted
-from crdkit.explore.report import groups, timeline
-from crdkit.explore.report.advice import advice_for
+from crdkit.explore.report import evidence, groups, sections
 from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGroup
-from crdkit.explore.report.titles import title_of
+from crdkit.explore.report.titles import input_of, title_of
 from crdkit.explore.traces import CHECKS
 from crdkit.explore.traces.fields import TIME, sorted_fields, without_times
 from crdkit.explore.traces.keys import JOB, describe, is_custom, key_of
 from crdkit.explore.traces.output import describe_line, logged_errors, summarize
-from crdkit.explore.traces.trace import Exploration, Phase
-from crdkit.explore.verdicts.differences import CONVENTIONS, DifferenceRule
+from crdkit.explore.verdicts.differences import DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
+from crdkit.testing.traces import reading
+from crdkit.testing.traces import summary as trace_summary
 
 _SHOWN: Final = 8
 """How many lines of a list are printed. This limit and those below only keep the terminal's report short."""
 _SHOWN_OBJECTS: Final = 40
 """The user has to check that the reference creates the right objects, and so must see all in most cases."""
 _SHOWN_FIELDS: Final = 4
-_SHOWN_OUTPUT: Final = 20
+_LINE_LENGTH: Final = 110
 _MAX_REASON_LENGTH: Final = 400
 _MAX_EXAMPLE_LENGTH: Final = 160
 _NOTHING_TO_TRY: Final = {
@@ -40,10 +41,10 @@ _NOTHING_TO_TRY: Final = {
 }
 
 
-def describe_reference(reference: Reference, heading: str = "") -> str:
+def describe_reference(reference: Reference) -> str:
     """Return what changed in each step of the references, and what varies between them."""
     trace = reference.traces[0]
-    lines = [heading, "Reference runs:"]
+    lines = ["Reference runs:"]
     before = {key_of(obj) for obj in trace.steps[-1].snapshot.originals}
     for step, state in zip(trace.steps, reference.states, strict=False):
         writes = counted(sum(request.changed for request in step.requests), "write")
@@ -58,9 +59,9 @@ def describe_reference(reference: Reference, heading: str = "") -> str:
             ),
         }
         lines += [f"    {verb} {abbreviate(names, _SHOWN_OBJECTS)}" for verb, names in changes.items() if names]
-        lines += _indented(_shortened(list(timeline.conditions(step, list(filter(is_custom, state.keys))))))
+        lines += _indented(_shortened(list(evidence.conditions(step))))
         before = (before - deleted) | state.keys
-    for key, fields in varying_fields(reference).items():
+    for key, fields in _varying_fields(reference).items():
         lines.append(f"  Varies between runs: {key}: {abbreviate(fields, _SHOWN_FIELDS)}")
     lines.append(f"  Not compared: {', '.join(['Events', 'the order of most lists', *_described(trace.locks)])}")
     if transient := reference.transient_keys():
@@ -77,7 +78,7 @@ def describe_reference(reference: Reference, heading: str = "") -> str:
     return _joined(lines)
 
 
-def varying_fields(reference: Reference) -> dict[str, list[str]]:
+def _varying_fields(reference: Reference) -> dict[str, list[str]]:
     """Return the fields that vary between the references, apart from times, by object."""
     now = reference.traces[0].start_time
     fields: dict[str, list[str]] = {}
@@ -88,31 +89,21 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
     return fields
 
 
-def describe_problems(reference: Reference, exploration: Exploration) -> str:
-    """Return all reasons why the references are no working fresh install, with what the server and the operator say.
-
-    Those parts are taken from a reference run that has failed, if there is one.
-    """
-    problems = list(reference.problems)
-    if not reference.has_acted and not any(trace.has_failed for trace in reference.traces):
-        problems.append(
-            "the operator has done nothing for the samples: no object, status, finalizer or Event. "
-            "If it acts only later, as on a schedule, add a wait to a scenario."
-        )
-    trace = max(reference.traces, key=lambda trace: trace.has_failed)
-    output = [line for step in trace.steps for line in step.output]
+def describe_problems(reference: Reference) -> str:
+    """Return all reasons why the references are no working fresh install, with what the server and the operator say."""
+    output = [line for step in reference.shown_trace.steps for line in step.output]
     errors = [describe_line(lines[-1]) for lines in logged_errors(output).values()][:_SHOWN]
-    last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN_OUTPUT:]
-    advice = [advice_for(text, exploration) for text in (*problems, *errors, *last_lines[-_SHOWN_FIELDS:])]
-    title = exploration.qualified("crdkit: there is nothing to explore, since the fresh install does not work")
-    sections = {
-        title: [line for problem in problems for line in problem.splitlines()],
-        "What the API server saw": trace.summary,
-        "Likely causes": list(dict.fromkeys(filter(None, advice))),
+    last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN:]
+    seen = trace_summary.summarize(reading.parse(sections.of_reference(reference)))
+    parts = {
+        "crdkit: there is nothing to explore, since the fresh install does not work": [
+            line for problem in reference.problems for line in problem.description.splitlines()
+        ],
+        "What the API server saw": trace_summary.render(seen),
         "The operator's earlier errors": [error for error in errors if error not in last_lines],
         "The operator's last output": last_lines,
     }
-    return _joined(_sections(sections))
+    return _joined(_titled(parts))
 
 
 def notices(results: Sequence[Result], announced: set[object]) -> Iterator[str]:
@@ -132,8 +123,8 @@ def render(report: ExplorationReport) -> str:
     unedited = report.exploration.unedited
     fields = [f"{kind}: {abbreviate(names, _SHOWN_FIELDS)}" for kind, names in unedited.items()]
     if any(len(names) > _SHOWN_FIELDS for names in unedited.values()):
-        fields.append("--html and -o json list all of them.")
-    sections = {
+        fields.append("-o json lists all of them.")
+    lists = {
         "Accepted in the baseline, but no longer found": report.gone,
         "Not confirmed": list(_unconfirmed_lines(report)),
         "Inconclusive": [
@@ -142,15 +133,14 @@ def render(report: ExplorationReport) -> str:
         ],
         "Fields that were not edited. To test one, give it a value in a sample (text in lower case)": fields,
         "Not checked": [f"{omission}." for omission in report.omissions],
-        "Exemptions that were used (--html and -o json have each difference)": list(_exemption_lines(report)),
+        "Exemptions that were used (-o json has each difference)": list(_exemption_lines(report)),
     }
     parts = [
-        escaping.terminal(report.exploration.heading),
-        *map(describe_finding, report.findings),
-        escaping.terminal(report.interference),
-        *(_joined(_sections({title: lines})) for title, lines in sections.items()),
+        *(_describe_finding(finding, report) for finding in report.findings),
+        report.hide(escaping.terminal(report.interference)),
+        *(report.hide(_joined(_titled({title: lines}))) for title, lines in lists.items()),
     ]
-    return "\n\n".join(filter(None, parts)) if any(parts[1:]) else ""
+    return "\n\n".join(filter(None, parts))
 
 
 def _exemption_lines(report: ExplorationReport) -> Iterator[str]:
@@ -159,59 +149,40 @@ def _exemption_lines(report: ExplorationReport) -> Iterator[str]:
         yield f"{name}, in {counted(len(differences), 'history')}. For example: {example}"
 
 
-def describe_finding(finding: FindingGroup) -> str:
-    """Return a finding with its history, differences, writes and output, and how to replay or accept it."""
+def _describe_finding(finding: FindingGroup, report: ExplorationReport) -> str:
+    """Return a finding with its history and its differences, and how to view, replay and accept it."""
     first, *others = finding.occurrences
-    lines = [f"{finding.label}: {finding.title}.", f"  {first.history}", f"  {moment_of(finding)}:"]
-    lines += _indented(_shortened(list(map(str, first.differences))))
-    lines += [f"  {text}" for text in (finding.advice, finding.explanation) if text]
-    if finding.severity is Severity.NOTE:
-        lines.append("  The run that wrote the baseline did not finish this history.")
-    sections = {
-        "Last writes (time in the run, status, request)": finding.writes,
-        "Conditions": _shortened(finding.conditions),
-        "The operator's last words": finding.last_words,
+    seen = "once" if finding.runs == 1 else f"in {finding.runs} runs"
+    parts = {
+        f"{finding.waited} s after {first.lead.step.title}, seen {seen}": _shortened(list(map(str, first.differences))),
+        "The operator says": _shortened(finding.statements),
         "Also seen in": _other_occurrences(first, others),
     }
-    lines += [f"  {line}" for line in _sections(sections)]
-    lines += [f"  Replay: {finding.replay}", f"  Accept: {finding.accepting_options}"]
-    return _joined(lines)
-
-
-def moment_of(finding: FindingGroup) -> str:
-    """Return when a finding was observed, and how often."""
-    seen = "once" if finding.runs == 1 else f"in {finding.runs} runs"
-    return f"{finding.waited} s after {finding.lead.step.title}, seen {seen}"
+    lines = [str(first.history), *map(report.hide, _titled(parts))]
+    if finding.severity is Severity.NOTE:
+        lines.append("The run that wrote the baseline did not finish this history.")
+    commands = {"Trace": finding.viewer, "Replay": finding.replay, "Accept": finding.accepting_options}
+    lines += [f"{name}: {command}" for name, command in commands.items() if command]
+    return _joined([f"{finding.label}: {finding.title}.", *(f"  {line}" for line in lines)])
 
 
 def _other_occurrences(first: Occurrence, others: Sequence[Occurrence]) -> list[str]:
-    """Return each other history of a finding with the differences that are new in it, in the order of their fields."""
-    if first.lead.difference.rule in CONVENTIONS:
-        return _shortened(sorted({str(other.history) for other in others} - {str(first.history)}))
-    lines = []
-    shown = set(map(str, first.differences))
-    for other in sorted(others, key=lambda other: format_path(other.lead.difference.path)):
-        if other.history != first.history or other.lead.step.title != first.lead.step.title:
-            undone = " Then it is undone." if other.lead.step.phase is Phase.UNDO else ""
-            lines.append(f"{other.history}{undone}")
-        new = [text for text in map(str, other.differences) if text not in shown]
-        lines += [f"  {text}" for text in _shortened(new, 3)]
-        shown.update(new[:3])
-    return lines
+    """Return the other histories of a finding, each with its first difference. Unapplied edits are only named."""
+    if groups.is_unapplied_edit(first.lead) or groups.is_of_failed_guess(first.lead):
+        fields = sorted({input_of(other.lead) for other in others} - {input_of(first.lead)})
+        return textwrap.wrap(", ".join(fields), _LINE_LENGTH, break_long_words=False, break_on_hyphens=False)
+    lines = {str(first.lead.difference): ""}
+    for other in others:
+        lines.setdefault(str(other.lead.difference), f"{other.history.id}: {other.lead.difference}")
+    return _shortened(list(filter(None, lines.values())))
 
 
-def summary(*reports: ExplorationReport) -> str:
-    """Return a line with the outcomes of each check in each alternative, and the number of findings."""
-    lines = []
-    for report in reports:
-        lines += [report.exploration.heading, *outcome_lines(report), _conclusion(report)]
-    if reports[0].exploration.alternative:
-        explored = sum(not report.reference.is_broken for report in reports)
-        lines.append(f"In {counted(explored, 'explored alternative')}: {count_findings(*reports)}{_doubts(*reports)}")
-    return _joined(lines)
+def summary(report: ExplorationReport) -> str:
+    """Return a line with the outcomes of each check, and one with the number of findings."""
+    return _joined([*_outcome_lines(report), _conclusion(report)])
 
 
-def outcome_lines(report: ExplorationReport) -> Iterator[str]:
+def _outcome_lines(report: ExplorationReport) -> Iterator[str]:
     """Yield a line about the baseline, if there is one, and a line with the number of each outcome in each check."""
     if report.accepted is not None:
         yield f"baseline: {counted(report.accepted, 'difference')} accepted, {len(report.gone)} no longer found"
@@ -235,7 +206,9 @@ def _is_mostly_unchecked(counts: Counter[Status]) -> bool:
 
 def _conclusion(report: ExplorationReport) -> str:
     """Return the number of findings, with each reason why "0 errors" would promise more than was checked."""
-    conclusion = count_findings(report)
+    counts = Counter(finding.severity for finding in report.findings)
+    shown = [severity for severity in Severity if counts[severity] or severity is not Severity.NOTE]
+    conclusion = ", ".join(counted(counts[severity], severity) for severity in shown)
     if report.reference.is_broken:
         conclusion += ", but nothing was explored"
     elif not report.results:
@@ -245,25 +218,13 @@ def _conclusion(report: ExplorationReport) -> str:
     unchecked = [check for check in CHECKS if check != "reference" and _is_mostly_unchecked(_statuses(report, check))]
     if unchecked:
         conclusion += f", but less than half of the {' and '.join(unchecked)} could be checked"
-        if report.with_status(Status.NOT_TRIED):
+        if report.with_status(Status.NOT_TRIED) and not report.exploration.is_interrupted:
             conclusion += ": raise --time-limit"
-    return conclusion + _doubts(report)
-
-
-def _doubts(*reports: ExplorationReport) -> str:
-    """Return a further sentence for a last line if there are unconfirmed differences, or else an empty string."""
-    unconfirmed = [result for report in reports for result in report.results if result.unconfirmed]
-    sentence = f". The differences of {counted(len(unconfirmed), 'history')} were not confirmed"
-    if any(observation.difference.error for result in unconfirmed for observation in result.unconfirmed):
-        sentence += ", and may include an error"
-    return sentence if unconfirmed else ""
-
-
-def count_findings(*reports: ExplorationReport) -> str:
-    """Return the number of findings of each severity, such as ``1 error, 2 warnings``."""
-    counts = Counter(finding.severity for report in reports for finding in report.findings)
-    shown = [severity for severity in Severity if counts[severity] or severity is not Severity.NOTE]
-    return ", ".join(counted(counts[severity], severity) for severity in shown)
+    if unconfirmed := [result for result in report.results if result.unconfirmed]:
+        conclusion += f". The differences of {counted(len(unconfirmed), 'history')} were not confirmed"
+        if any(observation.difference.error for result in unconfirmed for observation in result.unconfirmed):
+            conclusion += ", and may include an error"
+    return conclusion
 
 
 def _rejections(report: ExplorationReport, check: str) -> str:
@@ -286,9 +247,9 @@ def _unconfirmed_lines(report: ExplorationReport) -> Iterator[str]:
             yield f"  Similar: {abbreviate(list(dict.fromkeys(similar)))}"
 
 
-def _sections(sections: Mapping[str, Sequence[str]]) -> Iterator[str]:
-    """Yield the title and the indented lines of each section that is not empty."""
-    for title, lines in sections.items():
+def _titled(parts: Mapping[str, Sequence[str]]) -> Iterator[str]:
+    """Yield the title and the indented lines of each part that is not empty."""
+    for title, lines in parts.items():
         if lines:
             yield from (f"{title}:", *(f"  {line}" for line in lines))
 

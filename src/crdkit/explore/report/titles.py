@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
-from crdkit.explore.report.groups import is_of_failed_guess
+from crdkit.explore.report.groups import is_of_failed_guess, is_unapplied_edit
 from crdkit.explore.traces import histories, keys
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.differences import DifferenceRule, Error
@@ -22,11 +22,7 @@ _OUTCOMES: Final = {
     DifferenceRule.REJECTED_WRITE: "the server rejects a write to {subjects}",
     DifferenceRule.UNUSABLE: "a client cannot read or update {subjects}",
     DifferenceRule.CREATED_DURING_DELETION: "the operator keeps creating {subjects} again",
-    DifferenceRule.NOT_ORPHANED: "{subject} is deleted too",
-    DifferenceRule.TAKEN_OVER: "the operator overwrites or deletes the user's {subjects}",
-    DifferenceRule.NOT_RESTORED: "the operator does not create {subjects} again",
-    DifferenceRule.NOT_REPAIRED: "the operator keeps the change in {subjects}",
-    DifferenceRule.ADDITION_REMOVED: "the operator removes the addition from {subjects}",
+    DifferenceRule.NOT_REPAIRED: "the operator does not repair {subjects}",
     DifferenceRule.RECREATED: "{subject} is deleted and created again",
     DifferenceRule.TERMINATING: "the deletion of {subjects} does not end",
     DifferenceRule.MISSING: "{subject} does not exist, unlike in a fresh install",
@@ -53,17 +49,13 @@ _FAULTS: Final = {
     "rewind": "After a stale read",
     "lag": "With a slow watch",
     "down": "After the operator has been down",
-    "stale": "After a stale read",
-    "discovery": "After a failed discovery request",
 }
 _OCCASIONS: Final[dict[type, str]] = {
-    histories.Deletion: "After someone deletes a child",
-    histories.ManualChange: "After a manual change",
-    histories.Addition: "After another client adds an annotation or a container",
-    histories.Injection: "If a webhook injects a container",
+    histories.Deletion: "After someone deletes or changes a child",
+    histories.ManualChange: "After someone deletes or changes a child",
     histories.NamespaceDeletion: "When the namespace is deleted",
+    histories.ForegroundDeletion: "In a deletion with --cascade=foreground",
     histories.LateDependency: "If a dependency is created after the custom resource",
-    histories.ExistingObject: "If the name of a child is taken",
     histories.Neighbor: "With a second custom resource",
     histories.Upgrade: "After an upgrade",
 }
@@ -79,12 +71,15 @@ def title_of(observations: Sequence[Observation], results: Sequence[Result]) -> 
     """
     first = observations[0]
     if is_of_failed_guess(first):
-        fields = _listed(map(_input, observations), "or")
+        fields = _listed(map(input_of, observations), "or")
         return f"With a guessed value for {fields}, even a fresh install logs an error or creates nothing"
+    if all(map(is_unapplied_edit, observations)) and len(set(map(input_of, observations))) > 1:
+        occasion = _occasion(first, results).format(inputs=_listed(map(input_of, observations), "or"))
+        return f"{occasion}, the operator changes none of its objects"
     # Only the observations that the same sentence describes add their fields and objects to the title.
     alike = [other for other in observations if _sentence(other, results) == _sentence(first, results)]
     return _sentence(first, results).format(
-        inputs=_listed(map(_input, alike), "or"),
+        inputs=_listed(map(input_of, alike), "or"),
         subjects=_listed((other.difference.subject for other in alike), "and"),
         fields=_listed((format_path(other.difference.path) for other in alike), "and"),
     )
@@ -109,8 +104,6 @@ def _occasion(observation: Observation, results: Sequence[Result]) -> str:
             return "After an edit of {inputs}"
         case histories.InjectedFault(type=name):
             return _FAULTS[name]
-        case histories.CascadingDeletion(topic=cascade):
-            return f"In a deletion with --cascade={cascade}"
         case histories.Renaming() as history if _is_due_to_name(observation, history, results):
             return f"If the name of a {history.sample.group_kind.kind} has {{inputs}}"
         case histories.Renaming() as history:
@@ -128,8 +121,8 @@ def _is_due_to_name(observation: Observation, history: histories.Renaming, resul
     return bool(verdicts) and not history.changes and observation.difference.symptom not in symptoms
 
 
-def _input(observation: Observation) -> str:
-    """Return what stands for ``{inputs}``: the edited field or object, or what is unusual about a name."""
+def input_of(observation: Observation) -> str:
+    """Return what a history has varied: the edited field or object, what is unusual about a name, or else ""."""
     history = observation.trace.history
     if isinstance(history, histories.Edit):
         return format_path(history.path) if keys.is_custom(history.sample) else keys.describe(history.sample)

@@ -35,8 +35,8 @@ class Supervisor(Protocol):
     def ask(self, traces: Sequence[Trace]) -> Collection[str]:
         """Send some unfinished traces. Return the IDs of the histories, sent now or earlier, whose step may end."""
 
-    def deliver(self, trace: Trace) -> None:
-        """Send a finished trace."""
+    def deliver(self, attempt: Attempt, error: str = "") -> None:
+        """Send the trace of a finished attempt. An ``error`` says why it has not tested its history."""
 
 
 class StepFailed(Exception):
@@ -50,6 +50,7 @@ class Attempt:
         self.history = history
         self.recorder = recorder
         self.fresh = fresh
+        self._runs = [recorder.run, fresh.run] if fresh else [recorder.run]
         self.deadline: float | None = None
         """When the current step ends at the latest. It is set when the operator first comes to rest."""
         self._next_update = 0.0
@@ -66,7 +67,19 @@ class Attempt:
             is_copy=bool(self.recorder.namespace),
             has_fired=run.operator.has_met_fault,
             locks=sorted(run.journal.locks),
+            secrets=frozenset().union(*(other.cluster.monitor.secret_values() for other in self._runs)),
         )
+
+    def finished_trace(self, *, is_replay: bool) -> Trace:
+        """Return the trace, with the server's own if a finding could refer to this attempt.
+
+        A finding needs a reference or a replay, or else a run that has failed or has waited in vain.
+        """
+        trace = self.trace()
+        has_lasted = any(step.failure or step.timed_out for step in (*trace.steps, *trace.fresh))
+        if not trace.is_copy and (is_replay or has_lasted or self.history.check == "reference"):
+            trace.recordings = [run.recording() for run in self._runs]
+        return trace
 
     def capture(self) -> None:
         """Bring the trace up to date."""

@@ -65,9 +65,7 @@ class Cluster:
             self.close = cleanup.pop_all().close
 
     def delete(
-        self,
-        objects: Sequence[JsonObject],
-        propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
+        self, objects: Sequence[JsonObject], propagation: Literal["Background", "Foreground"] = "Background"
     ) -> None:
         """Delete the objects that still exist, last first. Raises `Rejected`."""
         for obj in reversed(objects):

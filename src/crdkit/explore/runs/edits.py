@@ -14,7 +14,6 @@ from __future__ import annotations
 import time
 import zlib
 from collections.abc import Collection, Sequence
-from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -275,7 +274,7 @@ class EditBatch:
 
     def _finish(self, attempt: _EditAttempt, error: str = "") -> None:
         self._open.remove(attempt)
-        self._supervisor.deliver(replace(attempt.trace(), error=error))
+        self._supervisor.deliver(attempt, error)
 
 
 def _is_failure(line: Line, since: float, ignore: Ignore) -> bool:

@@ -11,18 +11,16 @@ from contextlib import contextmanager
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.manifests.identity import ObjectKey, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
-from crdkit.explore.traces import histories, keys
+from crdkit.explore.traces import histories
 from crdkit.explore.traces.fields import json_patch
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.secrets import to_manifest
 from crdkit.explore.traces.trace import Phase
-from crdkit.testing import AdmissionRequest, Rejected
+from crdkit.testing import Rejected
 
-_SIDECAR: Final = {"name": histories.Addition.name, "image": "example.com/proxy"}
 _FINALIZER: Final = "example.com/hold"
 """The finalizer with which crdkit holds a child, so that a foreground deletion lasts `_HOLD_SECONDS`."""
 _HOLD_SECONDS: Final = 4.0
@@ -34,18 +32,12 @@ def perform(attempt: SoleAttempt, history: histories.ExternalChange) -> None:
     match history:
         case histories.ManualChange():
             _change_by_hand(attempt, history)
-        case histories.Addition():
-            _add(attempt, history)
-        case histories.Injection():
-            _inject(attempt, history)
         case histories.NamespaceDeletion():
             _delete_namespace(attempt, history)
-        case histories.CascadingDeletion():
-            _delete_with_cascade(attempt, history)
+        case histories.ForegroundDeletion():
+            _delete_in_foreground(attempt, history)
         case histories.LateDependency():
             _withhold(attempt, history)
-        case histories.ExistingObject():
-            _take_name(attempt, history)
         case histories.Neighbor():
             _add_neighbor(attempt, history)
         case histories.Renaming():
@@ -85,59 +77,15 @@ def _delete_custom_resources(attempt: SoleAttempt, title: str, manifests: Sequen
         run.installer.delete(custom, run.cluster.delete)
 
 
-def _patch(run: Run, stored: JsonObject, patch: JsonObject | list[JsonObject]) -> None:
-    key = key_of(stored)
+def _patch(run: Run, key: ObjectKey, patch: JsonObject | list[JsonObject]) -> None:
     run.server.patch(str(key.group_kind), key.name, patch, namespace=key.namespace or "default")
-
-
-def _patch_unless_gone(run: Run, stored: JsonObject, patch: JsonObject | list[JsonObject]) -> None:
-    try:
-        _patch(run, stored, patch)
-    except Rejected as error:
-        if error.code != 404:
-            raise
 
 
 def _change_by_hand(attempt: SoleAttempt, history: histories.ManualChange) -> None:
     attempt.follow(history.step)
     with _step(attempt, "the change", Phase.EXTERNAL_CHANGE, history.step) as run:
         stored = next(obj for obj in run.journal.objects.values() if key_of(obj) == history.key)
-        _patch(run, stored, json_patch(stored, to_manifest(history.changed), history.path))
-
-
-def _add(attempt: SoleAttempt, history: histories.Addition) -> None:
-    attempt.follow(history.step)
-    with _step(attempt, "the addition", Phase.EXTERNAL_CHANGE, history.step) as run:
-        for stored in [obj for obj in run.journal.objects.values() if key_of(obj) in history.keys]:
-            # The rollout of one workload can delete other objects that are to be patched.
-            _patch_unless_gone(run, stored, _patch_that_adds(history, stored))
-        # An operator that does not watch its objects would otherwise never look at them.
-        for sample in [obj for obj in run.journal.objects.values() if key_of(obj) in history.samples]:
-            _patch(run, sample, {"metadata": {"annotations": {"reconcile": "now"}}})
-
-
-def _patch_that_adds(history: histories.Addition, stored: JsonObject) -> JsonObject | list[JsonObject]:
-    """Return the patch that adds the history's container, or its annotation, to an object and its pod template."""
-    if history.added == "container":
-        return [{"op": "add", "path": "/spec/template/spec/containers/-", "value": _SIDECAR}]
-    annotated: JsonObject = {"metadata": {"annotations": {history.name: "yes"}}}
-    return annotated | {"spec": {"template": annotated}} if keys.has_rollouts(stored) else annotated
-
-
-def _inject(attempt: SoleAttempt, history: histories.Injection) -> None:
-    attempt.follow(0)
-    with _step(attempt, "installing the webhook", Phase.PREPARATION, 0) as run:
-        for kind in sorted(history.kinds):
-            operations = ("CREATE",) if kind == keys.POD else ("CREATE", "UPDATE")
-            run.server.webhooks.mutate(str(kind), _add_sidecar, operations=operations)
-    _apply(attempt, "creating the samples", _samples(attempt, history.step), Phase.EXTERNAL_CHANGE)
-
-
-def _add_sidecar(request: AdmissionRequest) -> None:
-    """Add a container to a pod or a pod template that lacks it, as the webhook of a service mesh does."""
-    spec = value_at(request.object, "spec", "template", "spec") or request.object["spec"]
-    if all(container["name"] != _SIDECAR["name"] for container in spec["containers"]):
-        spec["containers"].append(_SIDECAR)
+        _patch(run, history.key, json_patch(stored, to_manifest(history.changed), history.path))
 
 
 def _delete_namespace(attempt: SoleAttempt, history: histories.NamespaceDeletion) -> None:
@@ -147,14 +95,11 @@ def _delete_namespace(attempt: SoleAttempt, history: histories.NamespaceDeletion
         run.server.delete("Namespace", history.namespace)
 
 
-def _delete_with_cascade(attempt: SoleAttempt, history: histories.CascadingDeletion) -> None:
-    """Delete the samples and orphan their children, or delete them in the foreground while one child is held back."""
+def _delete_in_foreground(attempt: SoleAttempt, history: histories.ForegroundDeletion) -> None:
+    """Delete the samples in the foreground while one child is held back."""
     attempt.follow(history.step)
     with _step(attempt, "the deletion", Phase.EXTERNAL_CHANGE, history.step) as run:
         samples = [obj for obj in run.journal.objects.values() if key_of(obj) in history.samples]
-        if history.held is None:
-            run.cluster.delete(samples, propagation="Orphan")
-            return
         _set_finalizer(run, history.held, is_present=True)
         run.cluster.delete(samples, propagation="Foreground")
         run.watch(_HOLD_SECONDS)
@@ -167,7 +112,11 @@ def _set_finalizer(run: Run, key: ObjectKey, *, is_present: bool) -> None:
         finalizers = [name for name in stored["metadata"].get("finalizers", ()) if name != _FINALIZER]
         if is_present:
             finalizers.append(_FINALIZER)
-        _patch_unless_gone(run, stored, {"metadata": {"finalizers": finalizers}})
+        try:
+            _patch(run, key, {"metadata": {"finalizers": finalizers}})
+        except Rejected as error:
+            if error.code != 404:
+                raise
 
 
 def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:
@@ -180,16 +129,6 @@ def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:
     _apply(attempt, "creating the samples", others, Phase.PREPARATION)
     with _step(attempt, f"creating {describe(history.key)}", Phase.EXTERNAL_CHANGE, history.step) as run:
         run.installer.apply([history.manifest])
-
-
-def _take_name(attempt: SoleAttempt, history: histories.ExistingObject) -> None:
-    """Create a user's object with the name of a child, and then create and delete the samples."""
-    attempt.follow(0)
-    with _step(attempt, "creating the user's object", Phase.PREPARATION, 0) as run:
-        run.installer.apply([to_manifest(history.changed)])
-    samples = _samples(attempt, history.step)
-    _apply(attempt, "creating the samples", samples, Phase.EXTERNAL_CHANGE)
-    _delete_custom_resources(attempt, "deleting the samples", samples)
 
 
 def _add_neighbor(attempt: SoleAttempt, history: histories.Neighbor) -> None:

@@ -1,8 +1,8 @@
 """The procedure of a history with a fault.
 
 `histories.FAULT_TYPES` describes each type of fault. Most are injected into the server, and fire when the operator
-sends the history's request. With ``stale`` and ``rewind``, the restarted operator gets an outdated list, as it can from
-an API server whose cache is behind.
+sends the history's request. With ``rewind``, the restarted operator gets an outdated list, as it can from an API
+server whose cache is behind.
 """
 
 from __future__ import annotations
@@ -18,10 +18,6 @@ from crdkit.explore.traces.trace import Phase
 
 _REWIND_LAG_SECONDS: Final = 3.0
 """For how long a rewound operator has only the outdated list. It must start its controllers within that time."""
-_CODES: Final = {"error": 500, "discovery": 503}
-"""The HTTP status for each type of fault that gets a response. The other faults at a write drop the connection."""
-_KILLING: Final = ("kill", "down", "stale")
-"""The types of fault that kill the operator when its request is dropped."""
 
 
 def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
@@ -46,7 +42,7 @@ def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
     attempt.perform(index, Phase.FAULT)
     run.operator.stays_down = False
     quiet = run.setup.timing.quiet
-    if history.type in ("lag", "stale"):
+    if history.type == "lag":
         quiet += run.setup.timing.lag
     attempt.wait(quiet)
     run.server.faults.clear()
@@ -58,20 +54,15 @@ def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
 
 def _arm(run: Run, history: InjectedFault) -> None:
     """Inject the fault of a history into a run that has reached its step."""
-    lag = run.setup.timing.lag
+    matcher = RequestMatcher(**history.target._asdict(), user=history.user)
     if history.type == "lag":
-        fault = Fault(_all_of_resource(history, "watch"), times=None, lag=lag)
-    elif history.type == "discovery":
-        matcher = RequestMatcher(path=history.target.name, user=history.user)
-        fault = Fault(matcher, code=_CODES[history.type], nth=history.number)
+        fault = Fault(_all_of_resource(history, "watch"), times=None, lag=run.setup.timing.lag)
+    elif history.type == "error":
+        fault = Fault(matcher, code=500, nth=history.number, changes_only=True)
     else:
-        matcher = RequestMatcher(**history.target._asdict(), user=history.user)
-        code = _CODES.get(history.type)
-        fault = Fault(matcher, code=code, drop=code is None, nth=history.number, changes_only=True)
-    if history.type in _KILLING:
+        fault = Fault(matcher, drop=True, nth=history.number, changes_only=True)
+    if history.type in ("kill", "down"):
         fault.on_drop = run.operator.programs.kill
-    if history.type == "stale":
-        run.operator.faults_at_restart = _stale_view(history, run.cluster.monitor.revision, lag)
     run.operator.stays_down = history.type == "down"
     run.operator.fault = run.cluster.monitor.inject(fault)
 
@@ -86,19 +77,11 @@ def _rewind(attempt: SoleAttempt, history: InjectedFault) -> None:
     attempt.follow(history.step, first=history.number + 1)
     conditions = run.setup.scenario.steps[history.step].conditions
     attempt.recorder.begin("the restart", Phase.FAULT, history.step, conditions)
-    faults = _stale_view(history, revision, _REWIND_LAG_SECONDS)
-    run.operator.fault = faults[0]
-    run.operator.faults_at_restart = faults
+    run.operator.fault = Fault(_all_of_resource(history, "list"), stale=str(revision))
+    late_watch = Fault(_all_of_resource(history, "watch"), times=None, lag=_REWIND_LAG_SECONDS)
+    run.operator.faults_at_restart = [run.operator.fault, late_watch]
     run.operator.kill()
     attempt.wait(run.setup.timing.quiet + _REWIND_LAG_SECONDS)
-
-
-def _stale_view(history: InjectedFault, revision: int, lag: float) -> list[Fault]:
-    """Return the faults by which a new informer starts at an old revision, and catches up only after ``lag``."""
-    return [
-        Fault(_all_of_resource(history, "list"), stale=str(revision)),
-        Fault(_all_of_resource(history, "watch"), times=None, lag=lag),
-    ]
 
 
 def _all_of_resource(history: InjectedFault, verb: str) -> RequestMatcher:

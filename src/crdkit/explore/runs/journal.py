@@ -7,6 +7,7 @@ of leader election, are kept apart, since they change all the time and would kee
 from __future__ import annotations
 
 import time
+from collections import deque
 from collections.abc import Iterator
 from functools import cache
 from typing import Final, NamedTuple
@@ -25,7 +26,7 @@ from crdkit.explore.traces.output import is_panic, last_lines, panic_origin
 from crdkit.explore.traces.requests import Request, Target
 from crdkit.explore.traces.secrets import decoded
 from crdkit.explore.traces.stack_traces import logged_exceptions
-from crdkit.explore.traces.trace import OUTDATED, Line, Snapshot, WarningEvent
+from crdkit.explore.traces.trace import OUTDATED, Change, Line, Snapshot, WarningEvent
 from crdkit.simulation.objects import digest, is_ready
 from crdkit.simulation.programs.containers.output import plain_text
 from crdkit.testing import Rejected
@@ -37,6 +38,7 @@ _MAX_LINES: Final = 20_000
 """How many of the last lines of output are kept. `last_lines` also keeps some earlier panics and exceptions."""
 _MAX_EVENTS: Final = 2000
 """How many different warning Events are kept. Later ones are dropped."""
+_MAX_LATEST_CHANGES: Final = 1000
 _MAX_STACK_LINES: Final = 60
 """How many earlier lines are searched again when output arrives, since a stack trace can come in pieces.
 
@@ -51,13 +53,6 @@ class Activity(NamedTuple):
 
     is_active: bool
     has_changed: bool
-
-
-class Change(NamedTuple):
-    """A change of an object in more than its timestamps, ``seconds`` after the start of the run."""
-
-    seconds: float
-    key: ObjectKey
 
 
 class Journal:
@@ -82,6 +77,9 @@ class Journal:
         self.last_event = 0.0
         """The time in the run at which the operator last wrote an Event."""
         self.changes: list[Change] = []
+        """The changes of more than timestamps. Those of ignored objects and fields are never recorded."""
+        self.latest_changes: deque[Change] = deque(maxlen=_MAX_LATEST_CHANGES)
+        """The last changes, including those of timestamps alone."""
         self.events: dict[tuple[ObjectKey, str], WarningEvent] = {}
         """The latest warning Event for each object and message."""
         self.output: list[Line] = []
@@ -232,15 +230,21 @@ class Journal:
         key = key_of(obj)
         self._kinds_of_identifiers |= dict.fromkeys(_identifiers(obj), key.group_kind.kind)
         original_key = key._replace(namespace=self.aliases.get(key.namespace, key.namespace))
+        is_significant = True
         if self._is_compared(obj):
             if not new:
                 self._deleted.append(_names_of(obj))
-            elif old and not self._differ(original_key, old, new):
-                return False
+            elif old:
+                pairs = self._changed_values(original_key, old, new)
+                if not pairs:
+                    return False
+                is_significant = any(before != after for before, after in pairs)
         if self._ignore.matches(original_key):
             return False
-        self.changes.append(Change(self.seconds, key))
-        return True
+        self.latest_changes.append(Change(self.seconds, key))
+        if is_significant:
+            self.changes.append(self.latest_changes[-1])
+        return is_significant
 
     def _note_event(self, event: JsonObject) -> None:
         """Keep an Event unless its type is Normal. Those of both API groups are stored as core/v1."""
@@ -258,15 +262,15 @@ class Journal:
         else:
             self._touched.pop(storage_key, None)
 
-    def _differ(self, key: ObjectKey, old: JsonObject, new: JsonObject) -> bool:
-        """Return whether two versions of an object differ in more than timestamps and ignored fields."""
+    def _changed_values(self, key: ObjectKey, old: JsonObject, new: JsonObject) -> list[tuple[str, str]]:
+        """Return the old and the new value of each changed field that is not ignored, with placeholders for times."""
         before = flatten(without_bookkeeping(old))
         after = flatten(without_bookkeeping(new))
-        for path in changed_paths(before, after):
-            values = {without_times(fields.get(path, ""), self.start_time) for fields in (before, after)}
-            if len(values) > 1 and not self._ignore.matches(key, path):
-                return True
-        return False
+        return [
+            (without_times(before.get(path, ""), self.start_time), without_times(after.get(path, ""), self.start_time))
+            for path in changed_paths(before, after)
+            if not self._ignore.matches(key, path)
+        ]
 
     def _is_compared(self, obj: JsonObject) -> bool:
         """Return whether verdicts compare an object: Kubernetes has not derived it, or the operator has written it."""

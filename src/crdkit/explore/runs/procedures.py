@@ -5,7 +5,6 @@ Each procedure raises `StepFailed` if it ends early.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -38,17 +37,15 @@ To delete a CRD or a Namespace would also delete the samples in it, and the oper
 
 
 class ReferenceAttempt(SoleAttempt):
-    """An attempt at a reference run. Its trace has four things that other traces lack.
+    """An attempt at a reference run. Its trace has three things that other traces lack.
 
     - The *gaps*: what the operator relies on but crdkit does not simulate, such as a command that it runs in a pod.
     - The CRDs of the samples, from which the edits are planned.
     - The operator's CPU time, which decides how many edits share a run.
-    - The summary of what the server saw, which explains a fresh install that does not work.
     """
 
     crds: tuple[JsonObject, ...] = ()
     cpu_seconds = 0.0
-    summary: Sequence[str] = ()
 
     @override
     def trace(self) -> Trace:
@@ -65,7 +62,6 @@ class ReferenceAttempt(SoleAttempt):
             missing_rules=[str(gap) for gap in gaps if isinstance(gap, MissingRule)],
             crds=list(self.crds),
             cpu_seconds=self.cpu_seconds,
-            summary=list(self.summary),
         )
 
 

@@ -78,6 +78,9 @@ class Recorder:
                 [event for event in journal.events.values() if self._is_own(event.seconds, event.key.namespace)]
             ),
             changes=self._moved(list(Counter(change.key for change in changes).items())),
+            latest_changes=self._moved(
+                [change for change in journal.latest_changes if self._is_own(change.seconds, change.key.namespace)]
+            ),
             has_events=journal.last_event > step.began,
             exits=[status for seconds, status in self.run.operator.exits if seconds > step.began],
             unmet=[str(condition) for condition in self._conditions if not condition.is_met(self.run.server)],

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+import zlib
 from collections.abc import Callable
 from tempfile import TemporaryFile
 from typing import Final
@@ -13,6 +14,7 @@ from crdkit.explore.runs.journal import Activity
 from crdkit.explore.runs.operator import Operator
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
+from crdkit.explore.traces.trace import Recording
 from crdkit.simulation.supervision.command import Command
 
 _STEP_SECONDS: Final = 60.0
@@ -39,6 +41,7 @@ class Run:
         self._sleep = sleep
         self.server.reset()
         self.journal.begin()
+        self._section_lines = cluster.monitor.begin_section()
         self.operator = Operator(cluster, setup)
         self.installer = cluster.installation.for_run(self)
         self.is_idle = True
@@ -142,6 +145,13 @@ class Run:
             self.is_settled = self.is_idle or now - last_change >= timing.busy
             if self.is_settled or now - began > max(_STEP_SECONDS, timing.recovery) + timing.busy:
                 return
+
+    def recording(self) -> Recording:
+        """Return the server's trace of the run. That has the output of pods, but needs that of a command."""
+        start_time = self.journal.start_time
+        output = self.journal.output if self.cluster.command else []
+        lines = self._section_lines([(start_time + line.seconds, f"{line.text}\n".encode()) for line in output])
+        return Recording(zlib.compress(b"".join(lines), 1), start_time)
 
     def _run_script(self, script: str) -> None:
         deadline = time.monotonic() + _COMMAND_SECONDS

@@ -32,7 +32,7 @@ class Timing(NamedTuple):
     stagger: float = 0.6
     """The delay of each reference run after the previous one, so that they do not agree on a time by chance."""
     lag: float = 1
-    """By how long the faults ``lag`` and ``stale`` delay the events of a watch."""
+    """By how long the fault ``lag`` delays the events of a watch."""
 
 
 class Setup(NamedTuple):

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import os
+import signal
 import tempfile
 import traceback
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
 from multiprocessing.connection import Connection
 from typing import NamedTuple
 
 from crdkit.apiserver.process import tune_gc
 from crdkit.explore.runs import external_changes, faults, procedures
-from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
+from crdkit.explore.runs.attempt import Attempt, SoleAttempt, StepFailed
 from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.edits import EditBatch
 from crdkit.explore.runs.run import Run
@@ -38,6 +40,7 @@ class Job(NamedTuple):
     histories: Sequence[History]
     usual_origins: frozenset[str] = frozenset()
     """The functions that also raise exceptions in the references, so that no edit is their cause."""
+    is_replay: bool = False
 
 
 class Question(NamedTuple):
@@ -64,6 +67,10 @@ def main(connection: Connection, setup: Setup, environment: dict[str, str], dire
     os.environ.clear()  # The operator must get the user's variables, and not those of the fork server.
     os.environ.update(environment)
     os.setsid()  # Ctrl-C would otherwise kill the operators, which would look like crashes.
+    # The pool has blocked SIGINT. To ignore it for a moment discards one that was meant for the main process.
+    handler = signal.signal(signal.SIGINT, signal.SIG_IGN)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGINT])
+    signal.signal(signal.SIGINT, handler)
     tune_gc()
     with suppress(EOFError, ConnectionError), ExitStack() as cleanup:
         worker = Worker(connection, setup, cleanup)
@@ -79,6 +86,7 @@ class Worker:
         self._setup = setup
         self._cleanup = cleanup
         self._idle: list[Cluster] = []
+        self._is_replay = False
 
     def ask(self, traces: Sequence[Trace]) -> Collection[str]:
         """Return the IDs of the histories whose step may end."""
@@ -86,12 +94,13 @@ class Worker:
         may_end: Collection[str] = self._connection.recv()
         return may_end
 
-    def deliver(self, trace: Trace) -> None:
-        """Send a finished trace."""
-        self._connection.send(trace)
+    def deliver(self, attempt: Attempt, error: str = "") -> None:
+        """Send the trace of a finished attempt."""
+        self._connection.send(replace(attempt.finished_trace(is_replay=self._is_replay), error=error))
 
     def perform(self, job: Job) -> JobEnded:
         """Perform a job, and deliver its traces. Raises `EOFError` or `ConnectionError` if the explorer has gone."""
+        self._is_replay = job.is_replay
         try:
             edits = [history for history in job.histories if isinstance(history, Edit)]
             if edits:
@@ -118,8 +127,7 @@ class Worker:
                 match history:
                     case ReferenceRun():
                         attempt = procedures.ReferenceAttempt(history, run, self)
-                        with run.cluster.monitor.summarizing() as attempt.summary:
-                            procedures.follow_scenario(attempt, history)
+                        procedures.follow_scenario(attempt, history)
                     case TimeoutReference():
                         attempt.follow(history.step)  # `Waiting` lets the last step end only with the timeout.
                     case Deletion():
@@ -132,7 +140,7 @@ class Worker:
                     case _:
                         assert not isinstance(history, Edit)
                         external_changes.perform(attempt, history)
-            self.deliver(attempt.trace())
+            self.deliver(attempt)
 
     @contextmanager
     def _run(self, release: Release) -> Iterator[Run]:

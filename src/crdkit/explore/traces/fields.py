@@ -21,7 +21,6 @@ from crdkit.checkers.manifests.identity import ObjectKey
 Fields = dict[FieldPath, str]
 """The scalars and the lists of strings in an object, each as JSON. A `Key` in a path always names a list item."""
 
-READY_STATUS: Final = (STATUS / "conditions").key("Ready") / "status"
 IDENTIFIER: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d{1,3}(?:\.\d{1,3}){3}\b")
 """A UID or an IPv4 address."""
 _BOOKKEEPING: Final = ("managedFields", "resourceVersion", "generation", "creationTimestamp", "uid")

@@ -18,7 +18,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.keys import describe, fits, is_custom, key_of, kind_name, place_of
 from crdkit.explore.traces.requests import Target
 
@@ -29,8 +29,6 @@ FAULT_TYPES: Final = {
     "rewind": "The operator is restarted, and lists {resource} as they were just after the action of step {number}.",
     "lag": "The operator's watch of {resource} lags by a second.",
     "down": "The operator is killed just after {request}, and stays down through the next step.",
-    "stale": "The operator is killed just after {request}, and then lists {resource} as they were before the step.",
-    "discovery": "The server responds with 503 to {request}.",
 }
 _FIELDS_IN_IDS: Final = (
     re.compile(r"edits:[^:]+:[^:]+:(.+?)(?::[\w*]+){0,2}"),
@@ -160,47 +158,6 @@ class ManualChange(_History):
 
 
 @record
-class Addition(_History):
-    """Another client adds an ``annotation`` or a ``container`` to some of the operator's objects, after a step."""
-
-    name: ClassVar[str] = "added-by-user"
-    """The key of the annotation, or the name of the container."""
-    step: int
-    added: str
-    keys: frozenset[ObjectKey]
-    samples: frozenset[ObjectKey]
-    """The custom resources, which are then annotated too, so that the operator reconciles them."""
-
-    @property
-    def id(self) -> str:
-        """``drift:add:annotation`` or ``drift:add:container``."""
-        return f"drift:add:{self.added}"
-
-    @property
-    @override
-    def topic(self) -> object:
-        """The sort of addition: ``annotation`` or ``container``."""
-        return self.added
-
-    def __str__(self) -> str:
-        if self.added == "container":
-            return "Another client adds a container to the operator's pod templates, and annotates the samples."
-        return "Another client annotates the operator's objects, their pod templates and the samples."
-
-
-@record
-class Injection(_History):
-    """A webhook adds a container to each object of some ``kinds``, while the steps up to ``step`` are performed."""
-
-    id: ClassVar[str] = "drift:inject"
-    step: int
-    kinds: frozenset[GroupKind]
-
-    def __str__(self) -> str:
-        return "A webhook adds a container to pods and pod templates, as a service mesh does."
-
-
-@record
 class NamespaceDeletion(_History):
     """The deletion of a ``namespace`` in which the ``manifests`` of each step up to ``step`` have been applied."""
 
@@ -217,28 +174,17 @@ class NamespaceDeletion(_History):
 
 
 @record
-class CascadingDeletion(_History):
-    """The deletion of the ``samples`` after a step, in the foreground or with their children left as orphans."""
+class ForegroundDeletion(_History):
+    """The deletion of the ``samples`` with ``--cascade=foreground``, after a step."""
 
+    id: ClassVar[str] = "drift:foreground"
     step: int
     samples: frozenset[ObjectKey]
-    held: ObjectKey | None = None
-    """The child whose finalizer prolongs a foreground deletion. Without one, the children are orphaned."""
-
-    @property
-    def id(self) -> str:
-        """``drift:foreground`` or ``drift:orphan``."""
-        return f"drift:{self.topic}"
-
-    @property
-    @override
-    def topic(self) -> object:
-        """The value of kubectl's ``--cascade``."""
-        return "foreground" if self.held else "orphan"
+    held: ObjectKey
+    """The child whose finalizer prolongs the deletion."""
 
     def __str__(self) -> str:
-        delay = f", while a finalizer holds {describe(self.held)} for some seconds" if self.held else ""
-        return f"The samples are deleted with --cascade={self.topic}{delay}."
+        return f"The samples are deleted in the foreground, while a finalizer holds {describe(self.held)} for a while."
 
 
 @record
@@ -256,29 +202,6 @@ class LateDependency(_History):
 
     def __str__(self) -> str:
         return f"{describe(self.key)} is created after the samples that refer to it."
-
-
-@record
-class ExistingObject(_History):
-    """A user's object already has the name of one that the operator creates in the steps up to ``step``."""
-
-    step: int
-    key: ObjectKey
-    path: FieldPath
-    """The field in which it differs from the operator's."""
-    changed: JsonObject = field(compare=False)
-    """The user's object, as a snapshot has it."""
-
-    @property
-    def id(self) -> str:
-        """Such as ``neighbors:existing:ConfigMap:default/web``."""
-        return f"neighbors:existing:{_name_in_id(self.key)}"
-
-    def __str__(self) -> str:
-        return (
-            f"A user already has {describe(self.key)}, without the operator's labels, annotations and owners, and with "
-            f"another {format_path(self.path)}. The samples are created and deleted."
-        )
 
 
 @record
@@ -407,22 +330,10 @@ def _name_in_id(key: ObjectKey) -> str:
     return f"{kind_name(key)}:{place_of(key)}"
 
 
-ExternalChange = (
-    ManualChange
-    | Addition
-    | Injection
-    | NamespaceDeletion
-    | CascadingDeletion
-    | LateDependency
-    | ExistingObject
-    | Neighbor
-    | Renaming
-)
+ExternalChange = ManualChange | NamespaceDeletion | ForegroundDeletion | LateDependency | Neighbor | Renaming
 """The histories that change the names or surroundings of the samples. Each has its own rule for what must hold."""
 PassingChange = ManualChange | LateDependency
 """The external changes that must end with the objects of the reference."""
-Obstruction = ExistingObject | Renaming
-"""The histories that may block the operator for good, as a taken name does, so that endless retries are right."""
 RenamedSamples = Neighbor | Renaming
 """The histories in which the samples get other names or another namespace."""
 AlteredSamples = RenamedSamples | LateDependency

@@ -13,7 +13,6 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.histories import History, InjectedFault, PlannedHistory
 from crdkit.explore.traces.requests import Request
 
-IN_ALTERNATIVE: Final = " in alternative "
 OUTDATED: Final = "<old "
 """The beginning of each placeholder for a value that is no longer current, such as ``<old UID of a Secret>``."""
 
@@ -65,6 +64,13 @@ class WarningEvent(NamedTuple):
     seconds: float
     key: ObjectKey
     text: str
+
+
+class Change(NamedTuple):
+    """A change of an object, ``seconds`` after the start of the run."""
+
+    seconds: float
+    key: ObjectKey
 
 
 class Failure(NamedTuple):
@@ -126,6 +132,8 @@ class StepTrace:
     """The warning Events that were written in this step."""
     changes: list[tuple[ObjectKey, int]] = field(default_factory=list)
     """How often each object has changed in more than its timestamps."""
+    latest_changes: list[Change] = field(default_factory=list)
+    """The last changes of the step, including those of timestamps alone."""
     unmet: list[str] = field(default_factory=list)
     """The conditions of the scenario's ``wait`` steps that do not hold."""
     unusable: list[tuple[ObjectKey, str]] = field(default_factory=list)
@@ -144,6 +152,13 @@ class StepTrace:
     def has_writes(self) -> bool:
         """Whether the operator has changed an object."""
         return any(request.changed for request in self.requests)
+
+
+class Recording(NamedTuple):
+    """A ``section`` of a trace file, compressed with zlib, and the Unix time at which its run began."""
+
+    section: bytes
+    start_time: float
 
 
 @record(frozen=False)
@@ -174,8 +189,10 @@ class Trace:
     """For a reference, the CRDs of the samples. Snapshots have only a hash of each schema."""
     cpu_seconds: float = 0
     """For a reference, the CPU time that the operator has used after its start."""
-    summary: list[str] = field(default_factory=list)
-    """For a reference, the lines with which a failed test would report what the server saw."""
+    secrets: frozenset[str] = frozenset()
+    """The values that Secrets have had, which no report may show."""
+    recordings: list[Recording] = field(default_factory=list)
+    """If a report may refer to the run, the server's trace of it, and then that of the ``fresh`` run."""
 
     @property
     def has_failed(self) -> bool:
@@ -189,11 +206,10 @@ class Trace:
 
 
 class StepOutline(NamedTuple):
-    """The title of a step of the scenario, its line in the file, and the ``entries`` of a scenario that repeat it."""
+    """The title of a step of the scenario, and its line in the file."""
 
     title: str
     line: int
-    entries: list[JsonObject]
 
 
 @record(frozen=False)
@@ -210,8 +226,6 @@ class Exploration:
     ignore: list[str] = field(default_factory=list)
     """The entries of ``ignore`` in the scenario, without those of ``--ignore``."""
     only: list[str] = field(default_factory=list)
-    settings: JsonObject = field(default_factory=dict)
-    """The keys of a scenario that repeats the setup. Its paths are absolute."""
     paths: list[str] = field(default_factory=list)
     options: list[str] = field(default_factory=list)
     """The options of ``crdkit explore`` that a replay needs."""
@@ -222,16 +236,8 @@ class Exploration:
     """A sentence for each thing that cannot be checked with this scenario and operator."""
     plan: list[PlannedHistory] = field(default_factory=list)
     traces: list[Trace] = field(default_factory=list)
-    alternative: int = 0
-    """If some samples have the same name, the number of the alternative that is explored, from 1."""
-    heading: str = ""
-    """The heading of that alternative, such as ``Alternative 2 of 3 (large.yaml)``."""
-    omitted_alternatives: list[str] = field(default_factory=list)
-    """In the last exploration of a command, a sentence for each alternative that could not be explored."""
-
-    def qualified(self, text: str) -> str:
-        """Return a text, such as the ID of a history, with the number of the alternative if there is one."""
-        return f"{text}{IN_ALTERNATIVE}{self.alternative}" if self.alternative else text
+    is_interrupted: bool = False
+    """Whether a signal has stopped the runs."""
 
 
 def requests_in(steps: Iterable[StepTrace]) -> list[Request]:

@@ -1,7 +1,7 @@
 """Turns traces into confirmed differences: what an operator does in a history, and does not do in a fresh install.
 
 The input is an `Exploration`, whose terms (history, trace, step, reference) `crdkit.explore` defines. Nothing here runs
-a program or reads a clock, so a saved exploration gives the same verdicts. crdkit has no specification of the operator,
+a program or reads a clock, so the same input gives the same verdicts. crdkit has no specification of the operator,
 so this package reports what has happened, and does not decide what the operator should have done.
 
 The evaluation has five steps:

@@ -7,8 +7,10 @@ differences, and the caller decides which of them matter in its step.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from typing import Final
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.ignore import Ignore
@@ -23,6 +25,12 @@ _HOT_LOOP_RATE: Final = 1.5
 """The writes of one object per second that count as a loop. A timer rarely fires more than once a second."""
 _HOT_LOOP_SECONDS: Final = 3.0
 """The length of the period at the end of a step in which writes are counted."""
+_SLOW_LOOP_SECONDS: Final = 8.0
+_MAX_PAUSE_SECONDS: Final = 2.0
+"""An object is in a loop too if it has never stayed the same for this long during the last `_SLOW_LOOP_SECONDS`.
+
+Timestamps have whole seconds, so an operator that sets one on each pass changes its object at most once a second.
+"""
 _EXIT_TO_RETRY: Final = (0, 1, 255)
 """The statuses with which programs give up on purpose, the last as klog's Fatal does. A Go panic exits with 2."""
 
@@ -50,15 +58,16 @@ def crashes_after_fault(step: StepTrace, *, may_exit_to_retry: bool) -> list[Dif
     ]
 
 
-def endless_writes(
-    step: StepTrace, state: State, rate: float = _HOT_LOOP_RATE, *, is_obstructed: bool = False
-) -> list[Difference]:
+def endless_writes(step: StepTrace, state: State, *, is_obstructed: bool = False) -> list[Difference]:
     """Return a difference for one object that the operator never stops writing, or nothing if there is none.
 
-    That is an object that gets more than ``rate`` writes a second at the end of the step, or the `restless_key`. Writes
-    that change nothing count too, unless the operator is right to keep trying: its writes are being rejected, or it
-    ``is_obstructed``, for example by a user's object that has the name of a child.
+    That is an object that changes without a pause, or is written at the `_HOT_LOOP_RATE` at the end of the step, or the
+    `restless_key`. Writes that change nothing count too, unless the operator is right to keep trying: its writes are
+    being rejected, or it ``is_obstructed``, for example by a name that it cannot use.
     """
+    last_writes = {request.key: request.target for request in step.requests if request.changed}
+    if looping := min(_looping_keys(step) & last_writes.keys(), default=None):
+        return [_endless_write(looping, last_writes[looping], state)]
     if step.is_idle:
         return []
     since = step.ended - step.unobserved - _HOT_LOOP_SECONDS
@@ -71,11 +80,33 @@ def endless_writes(
         moments.setdefault((request.key, request.target), set()).add(round(request.seconds, 1))
     changed = {request.key for request in recent if request.changed}
     for key, target in sorted(moments, key=lambda write: (write[0] not in changed, write)):
-        if len(moments[key, target]) > rate * _HOT_LOOP_SECONDS or key == restless_key(step):
-            return [
-                Difference(DifferenceRule.ENDLESS_WRITES, _stable(key, state), f'the operator keeps sending "{target}"')
-            ]
+        if len(moments[key, target]) > _HOT_LOOP_RATE * _HOT_LOOP_SECONDS or key == restless_key(step):
+            return [_endless_write(key, target, state)]
     return []
+
+
+def _endless_write(key: ObjectKey, target: Target, state: State) -> Difference:
+    return Difference(DifferenceRule.ENDLESS_WRITES, _stable(key, state), f'the operator keeps sending "{target}"')
+
+
+def _looping_keys(step: StepTrace) -> set[ObjectKey]:
+    """Return the objects that have changed without a pause at the end of a step."""
+    end = step.ended - step.unobserved
+    start = end - _SLOW_LOOP_SECONDS
+    recent = [change for change in step.latest_changes if change.seconds > start]
+    found = set()
+    for key, changes in grouped(recent, lambda change: change.key).items():
+        moments = [start, *(change.seconds for change in changes), end]
+        if all(later - earlier <= _MAX_PAUSE_SECONDS for earlier, later in pairwise(moments)):
+            found.add(key)
+    return found
+
+
+def may_be_looping(step: StepTrace) -> bool:
+    """Return whether only a timestamp has just changed, and it is too early to say whether that goes on for ever."""
+    latest = step.latest_changes[-1].seconds if step.latest_changes else 0
+    is_recent = step.last_change < latest and step.ended - latest <= _MAX_PAUSE_SECONDS
+    return is_recent and step.ended - step.last_change <= _SLOW_LOOP_SECONDS + _MAX_PAUSE_SECONDS
 
 
 def restless_key(step: StepTrace) -> ObjectKey | None:

@@ -17,14 +17,7 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import (
-    CascadingDeletion,
-    Deletion,
-    Edit,
-    Obstruction,
-    PassingChange,
-    RenamedSamples,
-)
+from crdkit.explore.traces.histories import Deletion, Edit, PassingChange, RenamedSamples, Renaming
 from crdkit.explore.traces.requests import REPEATS
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts import activity, differences, invariants
@@ -99,7 +92,7 @@ class Comparison:
         found += activity.terminating_objects(self.actual)
         if step.phase is not Phase.SCENARIO:
             found += self._violations()
-        found += activity.endless_writes(step, self.actual, is_obstructed=isinstance(self.trace.history, Obstruction))
+        found += activity.endless_writes(step, self.actual, is_obstructed=isinstance(self.trace.history, Renaming))
         if step.phase is Phase.EDIT:
             found += self._errors_of_fresh_create()
         found += self._stack_traces()
@@ -133,12 +126,11 @@ class Comparison:
     def _violations(self) -> list[Difference]:
         """Return the violations of invariants at the end of the step, without the leftovers that are allowed.
 
-        Everything may be left if the user has asked for orphans. Otherwise only the objects may be left that the
-        reference has right after its start. After a fault, the operator may create those later, as if for a sample.
+        Those are the objects that the reference has right after its start. After a fault, the operator may create them
+        later, as if for a sample.
         """
         found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
-        wants_orphans = isinstance(self.trace.history, CascadingDeletion) and self.trace.history.held is None
-        allowed = self.actual.keys if wants_orphans else self.reference.states[0].keys
+        allowed = self.reference.states[0].keys
         return [
             violation
             for violation in found
@@ -193,8 +185,21 @@ class Comparison:
         if any(difference.rule is DifferenceRule.MISSING and difference.key == deleted for difference in found):
             # Further losses are still reported, since a deletion must not take data or unrelated objects with it.
             others = [other for other in self.losses_in(found) if other.key not in collected]
-            return [Difference(DifferenceRule.NOT_RESTORED, deleted, "is not created again"), *others]
+            return [Difference(DifferenceRule.NOT_REPAIRED, deleted, "is not created again"), *others]
         return found
+
+    def is_destructive(self, difference: Difference) -> bool:
+        """Return whether the step has deleted or changed what differs. It may instead have failed to change it.
+
+        An annotation does not count, since it is often a checksum that follows from another difference.
+        """
+        if difference.rule in (DifferenceRule.RECREATED, DifferenceRule.REGENERATED):
+            return True
+        if difference.key not in self.previous.objects or difference.is_record or "annotations" in difference.path:
+            return False
+        if difference.rule is DifferenceRule.DIFFERENT:
+            return self.previous.value(difference.key, difference.path) != difference.actual
+        return difference.rule is DifferenceRule.MISSING
 
     def losses_in(self, found: Sequence[Difference]) -> list[Difference]:
         """Return the differences in ``found`` that are about a kind with data, or about an object lost in this step."""

@@ -46,11 +46,7 @@ class DifferenceRule(enum.Enum):
     REJECTED_WRITE = "rejected"
     UNUSABLE = "unusable"
     CREATED_DURING_DELETION = "created-during-deletion"
-    NOT_ORPHANED = "not-orphaned"
-    TAKEN_OVER = "taken-over"
-    NOT_RESTORED = "not-restored"
     NOT_REPAIRED = "not-repaired"
-    ADDITION_REMOVED = "addition-removed"
     RECREATED = "recreated"
     TERMINATING = "terminating"
     MISSING = "missing"
@@ -85,11 +81,7 @@ class Error(enum.Enum):
 
 CONVENTIONS: Final = (
     DifferenceRule.CREATED_DURING_DELETION,
-    DifferenceRule.NOT_ORPHANED,
-    DifferenceRule.TAKEN_OVER,
-    DifferenceRule.NOT_RESTORED,
     DifferenceRule.NOT_REPAIRED,
-    DifferenceRule.ADDITION_REMOVED,
     DifferenceRule.STALE_PODS,
     DifferenceRule.RESTARTED,
 )
@@ -97,6 +89,8 @@ CONVENTIONS: Final = (
 
 An operator then usually does so for all its objects, so reports have one finding for each of these rules.
 """
+OF_OBJECTS: Final = (DifferenceRule.MISSING, DifferenceRule.EXTRA, DifferenceRule.DIFFERENT)
+"""The rules that follow merely from an object's presence or content."""
 WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
 """The kinds whose deletion loses data."""
 FROM_LOG: Final = (DifferenceRule.PANIC, DifferenceRule.EXCEPTION, DifferenceRule.REPEATED_ERROR)
@@ -108,15 +102,14 @@ _IRREVERSIBLE: Final = (
     DifferenceRule.STEP_FAILED,
     DifferenceRule.STEP_REJECTED,
     DifferenceRule.CREATED_DURING_DELETION,
-    DifferenceRule.NOT_ORPHANED,
-    DifferenceRule.TAKEN_OVER,
-    DifferenceRule.ADDITION_REMOVED,
     DifferenceRule.RECREATED,
     DifferenceRule.REGENERATED,
     DifferenceRule.RESTARTED,
 )
 """The rules about something that has happened, and that no waiting can undo."""
 _RULES: Final = list(DifferenceRule)
+_FAILURES: Final = _RULES[: _RULES.index(DifferenceRule.UNUSABLE) + 1]
+"""The rules which say that something has failed, and so explain the differences of objects beside them."""
 
 
 class Difference(NamedTuple):
@@ -138,6 +131,11 @@ class Difference(NamedTuple):
     """For a difference that was found in the log, the beginning of a shell-style pattern that matches its line."""
     is_in_fresh_create: bool = False
     """Whether the difference is not in the run with an edit, but in the run that creates the edited sample."""
+    is_destructive: bool = False
+    """Whether the step has deleted the object, or has changed the field to a value that a fresh install lacks.
+
+    Otherwise the operator has only left something undone.
+    """
 
     @property
     def place(self) -> tuple[DifferenceRule, ObjectKey | None, FieldPath, str]:
@@ -190,13 +188,14 @@ class Difference(NamedTuple):
         return OUTDATED in (self.actual or "") and OUTDATED not in (self.expected or "")
 
     @property
-    def rank(self) -> tuple[bool, bool, int, bool]:
+    def rank(self) -> tuple[bool, bool, bool, int, bool]:
         """A sort key that puts errors first, and then the likely cause of the other differences of a step.
 
         Claims, pods and annotations come last within a rule, since they usually follow from a workload or a Secret.
         """
+        is_grave = self.is_destructive or self.rule in _FAILURES
         is_secondary = self.is_about(keys.CLAIM, keys.POD) or self.path[-2:-1] == ("annotations",)
-        return self.error is None, self.is_record, _RULES.index(self.rule), is_secondary
+        return self.error is None, self.is_record, not is_grave, _RULES.index(self.rule), is_secondary
 
     def is_about(self, *kinds: object) -> bool:
         """Return whether the difference is about an object of one of some kinds."""
@@ -252,7 +251,10 @@ def _field_differences(key: ObjectKey, wanted: Fields, found: Fields) -> Iterato
     for path in changed_paths(wanted, found):
         expected = wanted.get(path)
         actual = found.get(path)
-        yield Difference(DifferenceRule.DIFFERENT, key, contrast(actual, expected), path, expected, actual)
+        detail = contrast(actual, expected)
+        if key.group_kind == keys.SECRET and path[0] == "data":  # A short or shortened value could not be hidden later.
+            detail = contrast(actual and "a hidden value", expected and "another hidden value")
+        yield Difference(DifferenceRule.DIFFERENT, key, detail, path, expected, actual)
 
 
 def merged_items(differences: Iterable[Difference], expected: State, actual: State) -> list[Difference]:
@@ -269,13 +271,13 @@ def merged_items(differences: Iterable[Difference], expected: State, actual: Sta
             items.setdefault((difference.key, item), []).append(difference)
         else:
             merged.append(difference)
-    for (key, item), members in items.items():
+    for (_, item), members in items.items():
         fields = ", ".join(
             f"{format_path(member.path[len(item) :])}: {member.actual or member.expected}" for member in members
         )
         wanted = None if members[0].expected is None else f"{{{fields}}}"
         found = None if members[0].actual is None else f"{{{fields}}}"
-        merged.append(Difference(DifferenceRule.DIFFERENT, key, contrast(found, wanted), item, wanted, found))
+        merged.append(members[0]._replace(detail=contrast(found, wanted), path=item, expected=wanted, actual=found))
     return merged
 
 

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import ExistingObject, InjectedFault, Injection, Neighbor
+from crdkit.explore.traces.histories import InjectedFault, Neighbor, Renaming
 from crdkit.explore.traces.trace import Phase, StepTrace, requests_in
 from crdkit.explore.verdicts import activity, invariants
 from crdkit.explore.verdicts.comparison import Comparison
@@ -24,23 +24,24 @@ _ALWAYS: Final = {
     DifferenceRule.OVERLAPPING_SELECTOR: Error.OVERLAPPING_SELECTOR,
 }
 """The rules that are errors whatever the history, each with its error."""
-_DELETIONS: Final = (DifferenceRule.RECREATED, DifferenceRule.MISSING, DifferenceRule.NOT_ORPHANED)
+_DELETIONS: Final = (DifferenceRule.RECREATED, DifferenceRule.MISSING)
 """The rules which show that an object has been deleted, provided that it existed before the step."""
 
 
 def error_of(difference: Difference, comparison: Comparison) -> Error | None:
     """Return the error that one difference of a step shows, or None if the difference is a warning.
 
-    A deletion that never ends is only a warning after an injected fault or with an injected container, since crdkit's
-    own interference may be what holds it up.
+    A deletion that never ends is only a warning after an injected fault, since that may be what holds it up. So is all
+    that follows an unusual name, which few users would choose.
     """
+    history = comparison.trace.history
+    if isinstance(history, Renaming) and not history.is_plain:
+        return None
     if difference.rule in _ALWAYS:
         return _ALWAYS[difference.rule]
     if difference.rule is DifferenceRule.REJECTED_WRITE and not _is_due_to_input(difference, comparison):
         return Error.REJECTED_WRITE
-    if difference.rule is DifferenceRule.TERMINATING and not isinstance(
-        comparison.trace.history, InjectedFault | Injection
-    ):
+    if difference.rule is DifferenceRule.TERMINATING and not isinstance(history, InjectedFault):
         return Error.STUCK_DELETION
     if difference.rule is DifferenceRule.LEFTOVER and _was_made_for_deleted_resource(difference, comparison):
         return Error.LEFTOVER
@@ -54,7 +55,7 @@ def _is_due_to_input(difference: Difference, comparison: Comparison) -> bool:
     trace = comparison.trace
     if comparison.step.phase is Phase.SCENARIO:  # A later step may supply what is lacking, such as a ServiceAccount.
         return _succeeds_later(difference, comparison)
-    if isinstance(trace.history, ExistingObject | Neighbor):
+    if isinstance(trace.history, Neighbor):
         # crdkit has set up a collision. For example, a copy of a sample may ask for a node port that is taken.
         return _has_invalid_write(difference, [comparison.step], comparison.actual)
     # If a fresh install of the edited sample has the invalid write too, crdkit has made up a bad value. An example is

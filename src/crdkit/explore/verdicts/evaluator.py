@@ -14,10 +14,12 @@ import enum
 import logging
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import field, replace
+from functools import lru_cache
 from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.records import record
+from crdkit.apiserver.trace.secrets import Redactor, SecretValues
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit, History, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
@@ -30,7 +32,7 @@ from crdkit.explore.verdicts.verdict import Observation, Verdict, evaluate, eval
 
 logger = logging.getLogger(__name__)
 
-_FAILED_REQUESTS: Final = (DifferenceRule.REJECTED_WRITE, DifferenceRule.FAILED_REQUEST)
+_FAILED_WORK: Final = (DifferenceRule.REJECTED_WRITE, DifferenceRule.FAILED_REQUEST, DifferenceRule.UNFINISHED)
 
 
 class Status(enum.StrEnum):
@@ -128,6 +130,11 @@ class Evaluator:
         """The errors in crdkit itself that have left histories inconclusive."""
         self.revision = 0
         """A number that changes whenever earlier verdicts may have."""
+
+    def hide(self, text: str) -> str:
+        """Return a text with placeholders for the values that Secrets have had in any run, as in a trace file."""
+        values = frozenset().union(*(trace.secrets for trace in self.exploration.traces))
+        return _redactor(values).text(text)
 
     def attempts(self, history_id: str) -> list[Trace]:
         """Return the finished traces of a history."""
@@ -255,7 +262,7 @@ class Evaluator:
             else:
                 result.verdicts = self.verdicts(result.history.id) or self._shared_verdicts(result.history.id)
             for alike in grouped(_observations(result.verdicts), lambda observation: observation.identity).values():
-                observation = max(alike, key=lambda other: other.has_lasted or other.is_in_fresh_install)
+                observation = max(alike, key=_weight)
                 doubt = self._doubt(observation, result)
                 if doubt is None:
                     result.confirmed.append(observation)
@@ -278,10 +285,10 @@ class Evaluator:
             return Doubt.SHARED
         difference = observation.difference
         sightings = result.sightings(observation)
-        # If the reference is broken, no later run can wait for the recovery timeout. A failed request then counts as
-        # having lasted, since the reference run has already waited for a retry.
-        is_settled_request = self.reference.is_broken and difference.rule in _FAILED_REQUESTS
-        if observation.wait_key not in lasting_keys(result.verdicts) and not is_settled_request:
+        # If the reference is broken, no later run can wait for the recovery timeout. A failed request or handler then
+        # counts as having lasted.
+        is_settled = self.reference.is_broken and difference.rule in _FAILED_WORK
+        if observation.wait_key not in lasting_keys(result.verdicts) and not is_settled:
             return Doubt.NO_WAIT
         if difference.error:
             # On a busy machine, a webhook can time out, and an operator can lose its Lease or fail its liveness probe.
@@ -300,6 +307,16 @@ class Evaluator:
         return all(
             any(other.identity == observation.identity for other in verdict.observations) for verdict in verdicts
         )
+
+
+@lru_cache(maxsize=1)
+def _redactor(values: frozenset[str]) -> Redactor:
+    return SecretValues(values).redactor()
+
+
+def _weight(observation: Observation) -> tuple[bool, bool]:
+    """Return a key by which the run that shows a difference best comes last."""
+    return observation.has_lasted or observation.is_in_fresh_install, bool(observation.trace.recordings)
 
 
 def _has_gone_away(observation: Observation, last: Verdict) -> bool:

@@ -24,7 +24,7 @@ from crdkit.explore.traces.histories import AlteredSamples
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, requests_in
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import Difference, DifferenceRule
+from crdkit.explore.verdicts.differences import OF_OBJECTS, Difference, DifferenceRule
 from crdkit.explore.verdicts.state import State, line_count, words
 
 _NODE_PORTS: Final = ("nodePort", "healthCheckNodePort")
@@ -36,8 +36,6 @@ A shorter value, such as ``3`` or ``true``, may equal one of the user's by chanc
 """
 _CHANGES: Final = (Phase.EDIT, Phase.UNDO, Phase.DELETION, Phase.EXTERNAL_CHANGE)
 """The phases in which crdkit sends a change of its own making, which the server has every right to reject."""
-_OF_OBJECTS: Final = (DifferenceRule.MISSING, DifferenceRule.EXTRA, DifferenceRule.DIFFERENT)
-"""The rules that follow merely from an object's presence or content."""
 _REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
 _CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
 
@@ -202,7 +200,7 @@ def _is_also_in_reference(difference: Difference, context: Context) -> bool:
     reference = comparison.reference
     if reference.has_symptom(difference):
         return True
-    if (comparison.step.index, difference.key) in reference.disputed and difference.rule in _OF_OBJECTS:
+    if (comparison.step.index, difference.key) in reference.disputed and difference.rule in OF_OBJECTS:
         return True
     if difference.place not in reference.places:
         return False

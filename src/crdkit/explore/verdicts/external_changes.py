@@ -1,41 +1,31 @@
 """`ExternalChangeComparison`, which decides what must hold after each `ExternalChange`.
 
-In these histories, someone else changes the surroundings of the samples: a user edits a child by hand, a webhook
-injects a container, or a copy of the samples (a *neighbor*) appears. The objects then rightly differ from a fresh
-install. So each history has its own, narrower rule for the objects. The checks of requests, crashes and invariants are
-those of `Comparison`, and they are all that applies to the deletion of a namespace.
+In these histories, someone else changes the surroundings of the samples: a user edits a child by hand, or a copy of the
+samples (a *neighbor*) appears. The objects then rightly differ from a fresh install. So each history has its own,
+narrower rule for the objects. The checks of requests, crashes and invariants are those of `Comparison`, and they are
+all that applies to the deletion of a namespace.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from typing import Final
 
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import format_path
-from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import annotations_of, items_at, value_at
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.apimachinery.meta.types import Json
 from crdkit.explore.traces import histories, keys
-from crdkit.explore.traces.fields import READY_STATUS, has_index, without_items
+from crdkit.explore.traces.fields import has_index, without_items
 from crdkit.explore.traces.requests import REPEATS, Request
 from crdkit.explore.traces.trace import StepTrace, requests_in
-from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, DifferenceRule, contrast
 from crdkit.explore.verdicts.invariants import mentions
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import TraceStates, words
-from crdkit.simulation.objects import is_deleted, name_of, namespace_of, uid_of
-
-_SLOW_LOOP_RATE: Final = 0.5
-"""The writes of one object per second that count as a loop, if the operator is idle in a fresh install.
-
-It is lower than the usual rate in `activity`, since the idle fresh install shows that no fast timer is at work.
-"""
+from crdkit.simulation.objects import name_of, namespace_of, uid_of
 
 
 class ExternalChangeComparison(Comparison):
@@ -45,63 +35,27 @@ class ExternalChangeComparison(Comparison):
     def state_differences(self) -> Iterator[Difference]:
         """Yield the differences of the objects that the history's own rule forbids."""
         match history := self.trace.history:
-            case histories.ManualChange() if _has_change(self.actual.first(history.key), history):
+            case histories.ManualChange() if self._keeps_change(history):
                 yield Difference(
                     DifferenceRule.NOT_REPAIRED, history.key, f"keeps the change of {format_path(history.path)}"
                 )
                 yield from self.losses_in(self.object_differences())
             case histories.ManualChange():
                 yield from self.object_differences()
-            case histories.Addition():
-                yield from self._removed_additions(history)
-                yield from self.losses_in(self.object_differences())
-                yield from self._fights()
-            case histories.Injection():
-                yield from self._lacking_objects()
-                yield from self._fights()
-            case histories.CascadingDeletion():
-                yield from self._recreated_children() if history.held else self._deleted_orphans(history)
+            case histories.ForegroundDeletion():
+                yield from self._recreated_children()
             case histories.LateDependency():
                 if history.key not in self.previous.objects:  # Otherwise it is optional, and the operator has made it.
                     yield from self.object_differences()
-            case histories.ExistingObject():
-                yield from self._taken_over(history)
             case histories.Neighbor():
                 yield from (found for found in self.object_differences() if self._is_due_to(history, found))
                 yield from self._references_to_samples(history)
             case histories.Renaming() if self.position <= history.step:
                 yield from self._lacking_objects()
 
-    def _fights(self) -> Iterator[Difference]:
-        """Yield the signs that the operator is never satisfied with an object to which another client has added.
-
-        The signs are that it keeps writing an object, or that a custom resource is no longer Ready. For example, an
-        operator compares a whole pod template with its own, and always finds the injected container.
-        """
-        usually_rests = self.reference.traces[0].steps[self.step.index].is_idle
-        if usually_rests and self.step.is_settled and not activity.is_computing(self.step):
-            yield from activity.endless_writes(self.step, self.actual, _SLOW_LOOP_RATE)
-        for found in self.object_differences():
-            if found.path == READY_STATUS and found.expected == '"True"' and found.key and keys.is_custom(found.key):
-                yield found
-
-    def _removed_additions(self, history: histories.Addition) -> Iterator[Difference]:
-        """Yield the objects that have lost the added annotation or container, unless their owner was replaced."""
-        for key in sorted(history.keys & self.previous.keys & self.actual.keys):
-            obj = self.actual.first(key)
-            template = value_at(obj, "spec", "template") if keys.has_rollouts(obj) else obj
-            if history.added == "container":
-                is_kept = any(other["name"] == history.name for other in items_at(template, "spec", "containers"))
-            else:
-                is_kept = history.name in annotations_of(obj) and history.name in annotations_of(template)
-            if not is_kept and not self._is_replaced_with_owner(key):
-                yield Difference(DifferenceRule.ADDITION_REMOVED, key, f"loses the {history.added}")
-
-    def _is_replaced_with_owner(self, key: ObjectKey) -> bool:
-        """Return whether an object has other owners than before the step, as after a rollout."""
-        old = self.previous.owners(self.previous.first(key))
-        new = self.actual.owners(self.actual.first(key))
-        return list(map(uid_of, old)) != list(map(uid_of, new))
+    def _keeps_change(self, history: histories.ManualChange) -> bool:
+        """Return whether the object still has the value that crdkit has put into the history's field."""
+        return bool(paths.get(self.actual.first(history.key), history.path) == paths.get(history.changed, history.path))
 
     def _recreated_children(self) -> Iterator[Difference]:
         """Yield the children that the operator has created again and again while their owner was being deleted."""
@@ -112,35 +66,6 @@ class ExternalChangeComparison(Comparison):
                 yield Difference(
                     DifferenceRule.CREATED_DURING_DELETION, key, f"is created {count} times during the deletion"
                 )
-
-    def _deleted_orphans(self, history: histories.CascadingDeletion) -> Iterator[Difference]:
-        """Yield the children that are gone although the user has deleted their owner with ``--cascade=orphan``.
-
-        A child counts only if the operator has written to it in this step, since otherwise the operator is not the
-        cause.
-        """
-        for key in sorted(self.previous.keys - self.actual.keys - history.samples):
-            verbs = {request.target.verb for request in _writes([self.step]) if request.may_concern(key)}
-            if not self.previous.owners(self.previous.first(key)):
-                continue
-            if verbs & {"delete", "deletecollection"}:
-                yield Difference(DifferenceRule.NOT_ORPHANED, key, "is deleted by the operator")
-            elif verbs:
-                yield Difference(
-                    DifferenceRule.NOT_ORPHANED, key, "is garbage collected, since the operator has set its owner again"
-                )
-
-    def _taken_over(self, history: histories.ExistingObject) -> Iterator[Difference]:
-        """Yield a difference if the operator has deleted or overwritten the user's object that has a child's name."""
-        original = self.states.steps[1].first(history.key)
-        obj = self.actual.first(history.key)
-        if not obj or uid_of(obj) != uid_of(original) or is_deleted(obj):
-            yield Difference(DifferenceRule.TAKEN_OVER, history.key, "the user's object is deleted")
-        elif not _has_change(obj, history):
-            detail = f"the user's {format_path(history.path)} is overwritten"
-            if self.actual.owners(obj):
-                detail += ", and the object now has an owner with which it will be deleted"
-            yield Difference(DifferenceRule.TAKEN_OVER, history.key, detail)
 
     def _is_due_to(self, neighbor: histories.Neighbor, difference: Difference) -> bool:
         """Return whether a difference shows that the neighbor has damaged an object of the original samples.
@@ -206,7 +131,7 @@ class ExternalChangeComparison(Comparison):
     def _lacking_objects(self) -> Iterator[Difference]:
         """Yield the workloads that cannot create their pods, or else one missing object for each kind that has too few.
 
-        Objects are only counted, since another name or an injected container rightly changes their names and fields.
+        Objects are only counted, since another name rightly changes their names and fields.
         """
         if len(self.actual.workloads_without_pods()) > len(self.expected.workloads_without_pods()):
             for key in self.actual.workloads_without_pods():
@@ -237,8 +162,3 @@ def _mentions_any(value: Json, names: Iterable[str]) -> bool:
 
 def _writes(steps: Iterable[StepTrace]) -> list[Request]:
     return [request for request in requests_in(steps) if request.changed]
-
-
-def _has_change(obj: JsonObject, history: histories.ManualChange | histories.ExistingObject) -> bool:
-    """Return whether an object still has the value that crdkit has put into the history's field."""
-    return bool(paths.get(obj, history.path) == paths.get(history.changed, history.path))

@@ -10,6 +10,7 @@ The *place* of a difference is its rule, object and field. Its *symptom* is the 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
@@ -18,8 +19,20 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace, requests_in
 from crdkit.explore.verdicts import fresh_install, soundness
-from crdkit.explore.verdicts.differences import Difference, DifferenceRule, object_differences
+from crdkit.explore.verdicts.differences import FROM_LOG, Difference, DifferenceRule, object_differences
+from crdkit.explore.verdicts.soundness import Problem
 from crdkit.explore.verdicts.state import Masks, State, TraceStates
+
+_FAILURES: Final = (*FROM_LOG, DifferenceRule.REJECTED_WRITE)
+_FAILS: Final = Problem(
+    "the operator creates no object for the samples, and fails as the findings show.", is_final=True, is_of_setup=False
+)
+_DOES_NOTHING: Final = Problem(
+    "the operator has done nothing for the samples: no object, status, finalizer or Event. "
+    "If it acts only later, as on a schedule, add a wait to a scenario.",
+    is_final=True,
+    is_of_setup=False,
+)
 
 
 class Reference:
@@ -39,23 +52,11 @@ class Reference:
         """The objects that only some runs have after a step, as pairs of step and key. They are not compared."""
         self.states = [self._agreed_state(index) for index in range(min(len(trace.steps) for trace in traces))]
         """The state after each step of the scenario."""
-        problems = [
-            [problem for step in trace.steps for problem in soundness.problems_of(trace, step, ignore)]
-            for trace in traces
-        ]
-        self.problems = list(dict.fromkeys(problem.description for problem in max(problems, key=len)))
-        """The problems of the setup, each with its remedy, from the run that has the most."""
         steps = [step for trace in traces for step in trace.steps[1:]]
         self.has_children = any(
             request.is_create or (request.changed and not keys.is_custom(request.key)) for request in requests_in(steps)
         )
         """Whether the scenario has made the operator create an object, or change one that is no custom resource."""
-        # kopf records a failed handler in the custom resource and in an Event, which is no work of the operator.
-        has_failed = any(state.unfinished_handlers() for state in self.states)
-        self.has_acted = self.has_children or (
-            not has_failed and any(step.has_writes or step.has_events for step in steps)
-        )
-        """Whether the operator has reacted to the scenario at all."""
         self.timeout_steps: set[int] = set()
         """The steps for which there is a `TimeoutReference`."""
         self.places: dict[object, set[str | None]] = {}
@@ -66,11 +67,15 @@ class Reference:
         """The symptoms that may yet go away, by their step, until a `TimeoutReference` shows whether they do."""
         for trace in traces:
             self._note_symptoms(trace)
+        self.shown_trace = max(traces, key=lambda trace: len(self._problems_of(trace)))
+        """The run that has the most problems."""
+        self.problems = self._problems_of(self.shown_trace)
+        """Why there is no working fresh install, each with its remedy."""
 
     @property
     def is_broken(self) -> bool:
         """Whether there is no working fresh install that other runs could be compared with."""
-        return bool(self.problems) or not self.has_acted
+        return bool(self.problems)
 
     def has_symptom(self, difference: Difference) -> bool:
         """Return whether the references have the same finding by themselves, for any object of the same kind."""
@@ -136,6 +141,24 @@ class Reference:
         created = {request.key for request in requests if request.code == 201}
         jobs = [key for key in self.transient_keys() if key.group_kind == keys.JOB]
         return frozenset(job for job in jobs if any(keys.fits(key, job) for key in created))
+
+    def _problems_of(self, trace: Trace) -> list[Problem]:
+        """Return the problems of a run. One is that the operator creates nothing, and fails or does nothing else."""
+        found: dict[str, Problem] = {}
+        for step in trace.steps:
+            for problem in soundness.problems_of(trace, step, self.ignore):
+                found.setdefault(problem.description, problem._replace(step=step.index))
+        problems = list(found.values())
+        if self.has_children or trace.has_failed or not all(problem.is_of_setup for problem in problems):
+            return problems
+        states = TraceStates(trace, self.masks)
+        for position in range(1, len(trace.steps)):
+            for difference in fresh_install.differences(states, position, self.ignore):
+                is_ignored = difference.key is not None and self.ignore.matches(difference.key, difference.ignored_as)
+                if difference.rule in _FAILURES and not is_ignored:
+                    return [*problems, _FAILS]
+        has_acted = any(step.has_writes or step.has_events for step in trace.steps[1:])
+        return problems if has_acted else [*problems, _DOES_NOTHING]
 
     def _differences(self, step: StepTrace) -> list[Difference]:
         return list(object_differences(self.states[step.index], State(step.snapshot, self.masks)))

@@ -1,15 +1,17 @@
-"""Finds the problems of the setup that keep a run without any fault or edit from being a working fresh install.
+"""Finds the problems that keep a run without any fault or edit from being a working fresh install.
 
-A problem is something that the user must fix before exploring makes sense, such as a missing CRD or a pod that cannot
-be scheduled. It is no finding about the operator. All problems are collected, so that the user need not find them one
-at a time: CrateDB's operator once took six attempts to set up.
+A problem is something that the user must fix before exploring makes sense, such as a missing CRD, a pod that cannot be
+scheduled or a handler that fails. All problems are collected, so that the user need not find them one at a time:
+CrateDB's operator once took six attempts to set up.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.checkers.comparison import show
@@ -19,6 +21,7 @@ from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import StepTrace, Trace
 from crdkit.explore.verdicts import activity
+from crdkit.explore.verdicts.differences import DifferenceRule
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import is_deleted
 from crdkit.testing.traces.stuck import faults_of
@@ -35,6 +38,8 @@ _POD_REMEDIES: Final = {
     "Error": _CRASHES,
 }
 """The faults of a pod that are problems, by their reason. The summary of the run has the details."""
+_HANDLER_FAILURE: Final = re.compile(r"Handler '[\w./-]{1,200}' failed (with an exception|permanently)")
+_UNFINISHED: Final = ROOT / DifferenceRule.UNFINISHED.value
 
 
 class Problem(NamedTuple):
@@ -45,18 +50,22 @@ class Problem(NamedTuple):
 
     description: str
     is_final: bool
+    is_of_setup: bool = True
+    """Whether the user's setup is to blame. Otherwise the operator may be."""
+    step: int = 1
 
 
 def problems_of(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem]:
     """Return all problems at the end of one step of a trace.
 
-    These are the `lacking_parts`, pods that do not run, a step that has failed, an object that never stops changing,
-    and work that is unfinished. Unfinished work is final only once the step has timed out.
+    These are the `lacking_parts`, pods that do not run, a step or a handler that has failed, an object that never
+    stops changing, and work that is unfinished. Unfinished work is final only once the step has timed out.
     """
     state = State(step.snapshot, Masks())
     problems = [*lacking_parts(trace, step, ignore), *_failing_pods(step, state, ignore)]
     if step.failure:
         return [*problems, Problem(f"{step.title} failed: {step.failure.message}", is_final=True)]
+    problems += _failed_handlers(step, state, ignore)
     if key := activity.restless_key(step):
         remedy = f"If that is intended, pass --ignore '{describe(key)}: FIELD'."
         problems.append(Problem(f"{describe(key)} keeps changing. {remedy}", is_final=True))
@@ -101,6 +110,28 @@ def _lacking_rules(trace: Trace, step: StepTrace) -> Iterator[Problem]:
         remedy = "Add a rule with the command's output to rules in a scenario, or to --simulation-rules."
         for gap in trace.missing_rules:
             yield Problem(f"{gap}. {remedy}", is_final=True)
+
+
+def _failed_handlers(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
+    """Yield a problem for each kopf handler that has given up, has raised an exception, or has yet to succeed.
+
+    kopf retries after a minute, and an exception usually recurs, so that is not waited for. The failure of a deletion
+    is no problem, since the steps before it can be explored.
+    """
+    deleted = [*step.snapshot.deleted, *filter(is_deleted, step.snapshot.objects)]
+    if any(keys.is_custom(key_of(obj)) for obj in deleted):
+        return
+    unfinished = [key for key, _ in state.unfinished_handlers() if not ignore.matches(key, _UNFINISHED)]
+    for line in step.output:
+        match = _HANDLER_FAILURE.search(line.text)
+        if match and (unfinished or match[1] == "permanently") and not ignore.matches_line(line):
+            remedy = f'If that is intended, pass --ignore "Log: *{match[0]}*".'
+            yield Problem(f"after {step.title}, kopf reports: {match[0]}. {remedy}", is_final=True, is_of_setup=False)
+            return
+    for key in unfinished:
+        remedy = f"Raise --recovery-timeout, or if that is intended, pass --ignore '{key.group_kind.kind}: unfinished'."
+        description = f"after {step.title}, a kopf handler for {describe(key)} has not succeeded. {remedy}"
+        yield Problem(description, step.timed_out, is_of_setup=False)
 
 
 def _failing_pods(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:

@@ -54,6 +54,11 @@ class Observation:
         return any(step.failure for step in self.trace.fresh) or self.difference.is_in_fresh_create
 
     @property
+    def own_step(self) -> StepTrace:
+        """The step in which the difference was seen, which may be one of the run that creates the edited sample."""
+        return self.trace.fresh[-1] if self.is_in_fresh_create else self.step
+
+    @property
     def scope(self) -> str:
         """The value of ``--only`` that selects the histories in which a baseline accepts this difference.
 
@@ -139,7 +144,8 @@ class Verdict:
             if exemption:
                 self.exempted.append((exemption.name, difference))
             else:
-                remaining.append(difference._replace(error=error_of(difference, comparison)))
+                error = error_of(difference, comparison)
+                remaining.append(difference._replace(error=error, is_destructive=comparison.is_destructive(difference)))
         earlier = [observation.difference for observation in self.observations]
         # The expected value is part of the key: if a later step should have changed the field, that is a new failure.
         repeated = {(other.place, other.error, other.expected) for other in earlier}

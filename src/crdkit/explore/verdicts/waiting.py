@@ -101,7 +101,9 @@ class Waiting:
         self._passing |= self._pending.get((history.id, len(trace.steps)), set()) - pending
         if not pending:
             steps = [step, *trace.fresh[-1:]] if step.phase is Phase.EDIT else [step]
-            return not (_may_repeat_write(trace, step) or any(map(_may_repeat_rejection, steps)))
+            usually_rests = self._evaluator.reference.traces[0].steps[step.index].is_idle
+            may_be_looping = usually_rests and any(map(activity.may_be_looping, steps))
+            return not (may_be_looping or _may_repeat_write(trace, step) or any(map(_may_repeat_rejection, steps)))
         if not _is_stalled(step):
             return False
         if not all(observation.difference.error for observation in observations):
@@ -137,7 +139,7 @@ def _is_installed(trace: Trace, step: StepTrace, ignore: Ignore) -> bool:
     """
     if any(problem.is_final for past in trace.steps for problem in soundness.problems_of(trace, past, ignore)):
         return _is_stalled(step)
-    if soundness.problems_of(trace, step, ignore) or _may_fail_again(step, ignore):
+    if soundness.problems_of(trace, step, ignore) or _may_fail_again(step, ignore) or activity.may_be_looping(step):
         return False
     if step.index and rejections(step.requests) and not any(past.has_writes or past.timed_out for past in trace.steps):
         # Amalthea has a Role for one namespace. kopf then tries to list all namespaces for a minute before it begins.

@@ -25,7 +25,6 @@ Pieces: TypeAlias = Sequence[tuple[float, bytes]]
 """The output of a program, in pieces that each follow their time in Unix seconds."""
 _Stored: TypeAlias = Sequence[tuple[ResourceInfo, Sequence[Entry]]]
 
-_OWN_LOG: Final = "Python logging"
 _MAX_LOG_LINES: Final = 5000
 _MAX_TEXT_LENGTH: Final = 1000
 _MAX_OBJECT_BYTES: Final = 8 * 1024 * 1024
@@ -76,9 +75,14 @@ class LiveSection:
         self._closing_messages: set[str] = set()
 
     async def capture(
-        self, *, has_failed: bool = False, failure: Failure | None = None, own_log: Pieces = ()
+        self,
+        *,
+        has_failed: bool = False,
+        failure: Failure | None = None,
+        own_log: Pieces = (),
+        own_name: str = "Python logging",
     ) -> Capture:
-        """Return all that has happened so far, with the log of the programs and that of this process.
+        """Return all that has happened so far, with the logs of the programs and the caller's ``own_log``.
 
         The section of a test that ``has_failed`` also gets the objects that it concerns and has no change of.
         """
@@ -96,7 +100,7 @@ class LiveSection:
             objects = (object_line(entry, subject, redactor) for entry, subject in _unchanged(stored, excerpt))
             closing_lines = [*redact_lines(objects, redactor), *_log_lines(logs)]
             if own_log:
-                closing_lines += _log_lines({_OWN_LOG: _read_log(own_log, redactor)})
+                closing_lines += _log_lines({own_name: _read_log(own_log, redactor)})
             lines = [*section_lines(description, excerpt, redactor), *closing_lines, end_line()]
             return Capture(lines, closing_lines, {name: log.text.encode() for name, log in logs.items()})
 
