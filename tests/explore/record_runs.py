@@ -19,9 +19,9 @@ def record_again(name: str) -> None:
     exploration.paths = ["scenario.yaml"]
     exploration.options = []
     exploration.command = ["operator", *CASES[name].bugs.split()]
-    for trace in exploration.traces:
-        trace.recordings = []
-        for step in (*trace.steps, *trace.fresh):
+    for transcript in exploration.transcripts:
+        transcript.recordings = []
+        for step in (*transcript.steps, *transcript.fresh):
             step.output = [line._replace(text=line.text.replace(f"{ROOT}/", "")) for line in step.output]
     recordings.save(exploration, name)
     print(name, flush=True)

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from crdkit.explore.backlog import Backlog
-from crdkit.explore.traces.histories import Deletion, History, InjectedFault
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Target
-from crdkit.explore.traces.trace import Trace
+from crdkit.explore.transcripts.histories import Deletion, History, InjectedFault
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.requests import Target
+from crdkit.explore.transcripts.transcript import Transcript
 from tests.support.explore.builders import config, edit, evaluator, explored, fault, kite, make, timeout_reference
 
 OLD = [kite(), config("1")]
@@ -17,9 +17,9 @@ NEW = [kite(), config("2")]
 EDITS = [edit([], [], [], field=name).history for name in "abcde"]
 
 
-def jobs(untried: Sequence[History], *traces: Trace, batch_size: int = 2) -> list[list[History]]:
-    """Return the jobs that start after some traces, if none of them ends."""
-    source = explored(evaluator(OLD), timeout_reference(OLD), *traces)
+def jobs(untried: Sequence[History], *transcripts: Transcript, batch_size: int = 2) -> list[list[History]]:
+    """Return the jobs that start after some transcripts, if none of them ends."""
+    source = explored(evaluator(OLD), timeout_reference(OLD), *transcripts)
     source.exploration.plan += untried
     backlog = Backlog(batch_size)
     started: list[list[History]] = []
@@ -61,5 +61,5 @@ def test_a_replay_that_has_begun_is_finished_before_another_for_the_same_finding
 
 
 def test_the_edits_of_a_shared_run_that_has_failed_are_tried_alone() -> None:
-    failed = [Trace(history, [], is_copy=True, error="the operator exited") for history in EDITS[:2]]
+    failed = [Transcript(history, [], is_copy=True, error="the operator exited") for history in EDITS[:2]]
     assert jobs(EDITS[2:4], *failed) == [EDITS[:1], EDITS[1:2], EDITS[2:4]]

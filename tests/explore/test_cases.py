@@ -1,4 +1,4 @@
-"""The verdicts on the Kite and Lamp operators: from recorded traces, and for some cases from new runs."""
+"""The verdicts on the Kite and Lamp operators: from recorded transcripts, and for some cases from new runs."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def check(report: ExplorationReport, name: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
-def test_recorded_traces(name: str) -> None:
+def test_recorded_transcripts(name: str) -> None:
     check(recorded(name), name)
 
 

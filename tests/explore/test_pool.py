@@ -13,7 +13,7 @@ from crdkit.explore import pool
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job
 from crdkit.explore.scenario import Release, load
-from crdkit.explore.traces.histories import ReferenceRun
+from crdkit.explore.transcripts.histories import ReferenceRun
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")]
 

@@ -1,4 +1,4 @@
-"""The formats and the exit status of ``crdkit explore``, on recorded traces."""
+"""The formats and the exit status of ``crdkit explore``, on recorded transcripts."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from click.testing import Result
 from crdkit.explore.report import text
 from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.report.text import summary
-from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.trace import Failure
+from crdkit.explore.transcripts.histories import ReferenceRun
+from crdkit.explore.transcripts.transcript import Failure
 from tests.support.cli.commands import crdkit
 from tests.support.explore import recordings
 from tests.support.explore.builders import (
@@ -27,7 +27,7 @@ from tests.support.explore.builders import (
     kite,
     make,
     step,
-    trace,
+    transcript,
 )
 
 
@@ -114,7 +114,7 @@ def test_exit_status(name: str, options: list[str], status: int) -> None:
 def test_the_reference_names_the_objects_that_are_gone_before_they_can_be_compared() -> None:
     lasting = [kite(), config("1")]
     deleted = [make("Job", "load"), config("0")]
-    source = evaluator_of([trace(ReferenceRun(0), step(lasting, deleted=deleted))])
+    source = evaluator_of([transcript(ReferenceRun(0), step(lasting, deleted=deleted))])
     description = text.describe_reference(source.reference)
     assert "since they are gone when their step ends: Job default/load\n    Edits do reach the Jobs" in description
     assert "are gone" not in text.describe_reference(evaluator(lasting).reference)

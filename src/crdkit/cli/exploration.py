@@ -21,9 +21,9 @@ from crdkit.explore.explorer import Explorer, Jobs
 from crdkit.explore.report import text
 from crdkit.explore.runs.setup import Setup, Timing, previous_pods
 from crdkit.explore.scenario import Release, Scenario, load, previous_setup
-from crdkit.explore.traces import CHECKS
-from crdkit.explore.traces.histories import normalized_id
-from crdkit.explore.traces.trace import Exploration, StepOutline
+from crdkit.explore.transcripts import CHECKS
+from crdkit.explore.transcripts.histories import normalized_id
+from crdkit.explore.transcripts.transcript import Exploration, StepOutline
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.verdict import encoded_scalars
 from crdkit.options.syntax import parse_commands, parse_routes
@@ -145,7 +145,7 @@ def _setup(given: RunOptions, loaded: Scenario, ignore: list[str]) -> tuple[Setu
 
 
 def _exploration(setup: Setup, given: RunOptions) -> Exploration:
-    """Return an exploration without traces."""
+    """Return an exploration without transcripts."""
     manifests = list(setup.release.manifests)
     if setup.previous:
         manifests += setup.previous.manifests

@@ -4,8 +4,9 @@ The idea is that an operator's objects should depend on the custom resources, an
 has to be written: whatever happens on the way, the result should be that of a fresh install.
 
 `scenario` reads the input. `explorer` has the reference runs made, asks ``plans`` for the histories, and hands them
-from the `backlog` to the `pool` of worker processes. There, ``runs`` turns each history into a trace, whose types are
-in ``traces``. ``verdicts`` evaluates the traces, and ``report`` groups the confirmed differences into findings.
+from the `backlog` to the `pool` of worker processes. There, ``runs`` turns each history into a transcript, whose types
+are in ``transcripts``. ``verdicts`` evaluates the transcripts, and ``report`` groups the confirmed differences into
+findings.
 
 Terms:
 
@@ -16,7 +17,7 @@ Terms:
 - A *reference* is a run that follows the scenario and nothing else. Its result is the *fresh install*.
 - A *history* is one thing to try, such as "the operator is killed just after it creates the Secret". A *check* is a
   group of histories, such as ``faults``, ``edits`` or ``drift``.
-- An *attempt* is one try of a history, and its *trace* has the requests, objects and output of each step.
+- An *attempt* is one try of a history, and its *transcript* has the requests, objects and output of each step.
 - A *replay* is a further attempt alone, which must show a difference again before it is reported.
 - The *recovery timeout* is how long the operator gets to remove a difference from the fresh install.
 - A *finding* is a group of confirmed differences with a likely common cause. It is an *error* only if one run shows it

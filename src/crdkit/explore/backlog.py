@@ -12,7 +12,7 @@ from itertools import cycle
 from typing import Final
 
 from crdkit.explore.report import groups
-from crdkit.explore.traces.histories import Edit, History
+from crdkit.explore.transcripts.histories import Edit, History
 from crdkit.explore.verdicts.evaluator import Doubt, Result, Status
 
 _TURNS: Final = ("upgrade", "edits", "faults", "drift", "edits", "names", "faults", "neighbors")

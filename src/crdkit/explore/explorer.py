@@ -1,9 +1,9 @@
 """`Explorer`, which hands jobs to the workers, responds to their questions and has their differences confirmed.
 
-It runs in the main process. A *job* is one history, or several edits that share a run. After each finished trace, the
-explorer evaluates the results again. An unconfirmed difference then gets what it lacks: a *replay*, which is a further
-run of its history alone, or a `TimeoutReference`, which is a run without any fault or edit that waits for the whole
-recovery timeout. References start first, and the `Backlog` orders all other jobs.
+It runs in the main process. A *job* is one history, or several edits that share a run. After each finished transcript,
+the explorer evaluates the results again. An unconfirmed difference then gets what it lacks: a *replay*, which is a
+further run of its history alone, or a `TimeoutReference`, which is a run without any fault or edit that waits for the
+whole recovery timeout. References start first, and the `Backlog` orders all other jobs.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ from crdkit.explore.report.baseline import Accepted
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message, Question
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import History, PlannedHistory, ReferenceRun, TimeoutReference
-from crdkit.explore.traces.trace import Trace
+from crdkit.explore.transcripts.histories import History, PlannedHistory, ReferenceRun, TimeoutReference
+from crdkit.explore.transcripts.transcript import Transcript
 from crdkit.explore.verdicts.differences import Error
 from crdkit.explore.verdicts.evaluator import Doubt, Evaluator, Result
 from crdkit.explore.verdicts.waiting import Waiting
@@ -62,7 +62,7 @@ class Jobs(NamedTuple):
 
 
 class Explorer:
-    """Makes the runs of an exploration, and adds their traces to an evaluator.
+    """Makes the runs of an exploration, and adds their transcripts to an evaluator.
 
     ``announce`` gets a notice for each new error, so that the user need not wait. Call `close` afterwards.
     """
@@ -118,14 +118,14 @@ class Explorer:
         reference = self._evaluator.reference
         if reference.is_broken:
             return
-        output = [line for trace in reference.traces for step in trace.steps for line in step.output]
+        output = [line for transcript in reference.transcripts for step in transcript.steps for line in step.output]
         self._usual_origins = frozenset(line.origin for line in output if line.exception)
         self._backlog.batch_size = plan.plan(self._setup, reference, self._evaluator.exploration)
         self._follow_up()
         self._progress.begin("Exploring", sum(map(needs_run, self._results)))
         self._work()
-        for trace in self._waiting.unfinished_differences():
-            self._evaluator.add(trace)
+        for transcript in self._waiting.unfinished_differences():
+            self._evaluator.add(transcript)
 
     def _work(self) -> None:
         while time.monotonic() < self._deadline + _OVERTIME_SECONDS and self._has_work():
@@ -201,21 +201,21 @@ class Explorer:
 
     def _handle(self, process: WorkerProcess, message: Message) -> None:
         match message:
-            case Question(traces):
-                for trace in traces:
-                    self._waiting.update(trace)
+            case Question(transcripts):
+                for transcript in transcripts:
+                    self._waiting.update(transcript)
                 may_end = {history_id for history_id in process.open if self._waiting.may_end(history_id)}
                 process.is_waiting = not may_end and all(map(self._waiting.is_stalled, process.open))
                 process.send(may_end)
                 self._start_timeout_references(self._waiting.needed_references)
-            case Trace():
+            case Transcript():
                 del process.open[message.history.id]
                 self._add(message)
             case JobEnded():
                 self._on_job_ended(process, message)
 
     def _on_job_ended(self, process: WorkerProcess, ended: JobEnded) -> None:
-        """Record a job's error for each history for which it has delivered no trace."""
+        """Record a job's error for each history for which it has delivered no transcript."""
         job = process.job
         assert job is not None
         process.job = None
@@ -225,18 +225,18 @@ class Explorer:
             error = ended.error.splitlines()[-1]
             self._evaluator.internal_errors.append(error)
         for history in process.open.values():
-            self._add(Trace(history, [], is_copy=len(job.histories) > 1, error=error))
+            self._add(Transcript(history, [], is_copy=len(job.histories) > 1, error=error))
 
-    def _add(self, trace: Trace) -> None:
-        """Evaluate a finished trace. A timeout reference that has failed gets a second attempt."""
-        history = trace.history
+    def _add(self, transcript: Transcript) -> None:
+        """Evaluate a finished transcript. A timeout reference that has failed gets a second attempt."""
+        history = transcript.history
         self._waiting.forget(history.id)
-        self._evaluator.add(trace)
+        self._evaluator.add(transcript)
         if isinstance(history, ReferenceRun):
             self._progress.advance()
             return
         attempts = len(self._evaluator.attempts(history.id))
-        if isinstance(history, TimeoutReference) and attempts == 1 and trace.has_failed:
+        if isinstance(history, TimeoutReference) and attempts == 1 and transcript.has_failed:
             self._references.appendleft(history)  # Otherwise a crash on a timer would be blamed on other histories.
         if isinstance(history, PlannedHistory) and attempts == 1:
             self._progress.advance()

@@ -1,7 +1,7 @@
 """`Pool`, the worker processes in which the clusters and the operators run.
 
-A worker exchanges messages with the main process while it performs a job: it sends each trace, and asks whether a step
-may end. crdkit's other pools return only one result for each task, so they cannot serve here.
+A worker exchanges messages with the main process while it performs a job: it sends each transcript, and asks whether a
+step may end. crdkit's other pools return only one result for each task, so they cannot serve here.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ import psutil
 from crdkit.explore.runs import worker
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message
-from crdkit.explore.traces.histories import History
+from crdkit.explore.transcripts.histories import History
 from crdkit.simulation.supervision.restartable import kill_processes
 
 _PRELOADED: Final = ["crdkit.explore.runs.worker", "crdkit.simulation.components", "crdkit.testing.simulation"]
@@ -49,7 +49,7 @@ class WorkerProcess:
         remote.close()
         self.job: Job | None = None
         self.open: dict[str, History] = {}
-        """The job's histories that have no trace yet, by ID."""
+        """The job's histories that have no transcript yet, by ID."""
         self.is_waiting = False
         """Whether the job only waits for the operator to recover, and so uses hardly any CPU time."""
 

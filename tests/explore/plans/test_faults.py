@@ -3,26 +3,26 @@
 from __future__ import annotations
 
 from crdkit.explore.plans import faults
-from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import StepTrace, Trace
+from crdkit.explore.transcripts.histories import ReferenceRun
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.requests import Request
+from crdkit.explore.transcripts.transcript import StepTranscript, Transcript
 from tests.support.explore.builders import config, evaluator_of, kite, make, request, secret, step
 
 CREATE = request("create", secret(), 201)
 PATCH = request("patch", config("1"))
 
 
-def planned(*runs: list[StepTrace]) -> list[str]:
-    reference = evaluator_of([Trace(ReferenceRun(number), steps) for number, steps in enumerate(runs)]).reference
+def planned(*runs: list[StepTranscript]) -> list[str]:
+    reference = evaluator_of([Transcript(ReferenceRun(number), steps) for number, steps in enumerate(runs)]).reference
     return [fault.id.removeprefix("faults:").replace(":default/a", "") for fault in faults.plan(reference)]
 
 
-def with_requests(*requests: Request, changes: int = 9) -> list[StepTrace]:
+def with_requests(*requests: Request, changes: int = 9) -> list[StepTranscript]:
     return [step(index=0), step(requests=list(requests), changes=[(key_of(config("1")), changes)])]
 
 
-def killed_at(*runs: list[StepTrace]) -> list[str]:
+def killed_at(*runs: list[StepTranscript]) -> list[str]:
     return [fault.removeprefix("kill:1:") for fault in planned(*runs) if fault.startswith("kill")]
 
 

@@ -9,10 +9,10 @@ from crdkit.explore.plans import copies, drift, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Apply, Release, Scenario, Step, read
-from crdkit.explore.traces.histories import ReferenceRun, Renaming
-from crdkit.explore.traces.keys import key_of
+from crdkit.explore.transcripts.histories import ReferenceRun, Renaming
+from crdkit.explore.transcripts.keys import key_of
 from crdkit.explore.verdicts.reference import Reference
-from tests.support.explore.builders import Objects, evaluator_of, make, request, secret, step, trace
+from tests.support.explore.builders import Objects, evaluator_of, make, request, secret, step, transcript
 
 SAMPLE = make("Kite", "web", spec={"license": "license", "login": "web-login", "tlsSecret": "tls", "image": "web"})
 APPLIED = [secret("license"), SAMPLE]
@@ -23,7 +23,9 @@ def planned(applied: Objects, watched: str = "") -> tuple[Samples, Reference]:
     scenario = Scenario("scenario.yaml", [read(secret("web-login"), Path(), ReadOptions())])
     scenario.steps.append(Step("apply", Apply(applied)))
     requests = [request("watch", make("Kite", metadata={"namespace": watched})), request("create", secret("tls"), 201)]
-    reference = evaluator_of([trace(ReferenceRun(0), step([*applied, secret("tls")], requests=requests))]).reference
+    reference = evaluator_of(
+        [transcript(ReferenceRun(0), step([*applied, secret("tls")], requests=requests))]
+    ).reference
     return Samples(Setup(scenario, Release(scenario.setup)), reference), reference
 
 

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from click.testing import Result
 
-from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.trace import Failure, Line, Trace
+from crdkit.explore.transcripts.histories import ReferenceRun
+from crdkit.explore.transcripts.transcript import Failure, Line, Transcript
 from tests.support.explore.builders import (
     config,
     edit,
@@ -21,7 +21,7 @@ from tests.support.explore.builders import (
     make,
     step,
     timeout_reference,
-    trace,
+    transcript,
 )
 from tests.support.explore.recordings import report_on
 
@@ -39,12 +39,16 @@ def directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def explore(
-    option: str, traces: Sequence[Trace], untried: Sequence[Trace] = (), only: Sequence[str] = (), log: str = ""
+    option: str,
+    transcripts: Sequence[Transcript],
+    untried: Sequence[Transcript] = (),
+    only: Sequence[str] = (),
+    log: str = "",
 ) -> Result:
-    source = evaluator_of([trace(ReferenceRun(0), step(OLD, output=[Line(1, log)]))])
+    source = evaluator_of([transcript(ReferenceRun(0), step(OLD, output=[Line(1, log)]))])
     source.exploration.plan = [own.history for own in untried]
     source.exploration.only = list(only)
-    exploration = explored(source, timeout_reference(OLD), *traces).exploration
+    exploration = explored(source, timeout_reference(OLD), *transcripts).exploration
     return report_on(exploration, "--fail-on=warning", f"{option}=known.json")
 
 

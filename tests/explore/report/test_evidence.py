@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Failure, Line, WarningEvent
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import Failure, Line, WarningEvent
 from tests.support.explore.builders import (
     Objects,
     config,

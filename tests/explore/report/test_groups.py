@@ -10,9 +10,9 @@ import pytest
 from crdkit.apimachinery.meta.paths import parse
 from crdkit.explore.report import text
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.traces.histories import Deletion, ManualChange, Renaming
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Failure, Line, Phase, Trace, WarningEvent
+from crdkit.explore.transcripts.histories import Deletion, ManualChange, Renaming
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import Failure, Line, Phase, Transcript, WarningEvent
 from tests.support.explore.builders import (
     config,
     edit,
@@ -26,7 +26,7 @@ from tests.support.explore.builders import (
     step,
     thrown,
     timeout_reference,
-    trace,
+    transcript,
 )
 
 OLD = [kite(), config("1")]
@@ -34,15 +34,15 @@ NEW = [kite(), config("2")]
 UPDATED = {"requests": [request("update", config("1"))], "timed_out": True}
 
 
-def titles(*traces: Trace) -> list[str]:
-    """Return the findings if each of some traces has been seen twice."""
-    return findings(explored(evaluator(OLD), timeout_reference(OLD), *traces, *traces))
+def titles(*transcripts: Transcript) -> list[str]:
+    """Return the findings if each of some transcripts has been seen twice."""
+    return findings(explored(evaluator(OLD), timeout_reference(OLD), *transcripts, *transcripts))
 
 
-def renamed(description: str, *, is_stuck: bool) -> Trace:
+def renamed(description: str, *, is_stuck: bool) -> Transcript:
     history = Renaming(f"names:Kite/a:{description or 'plain'}", 1, key_of(kite()), f"b{description}", description, [])
     left = [make("Kite", description, {"deletionTimestamp": "2027-01-15T08:00:00Z"})] if is_stuck else []
-    return trace(history, step(OLD, Phase.EXTERNAL_CHANGE), step(left, Phase.EXTERNAL_CHANGE, timed_out=True))
+    return transcript(history, step(OLD, Phase.EXTERNAL_CHANGE), step(left, Phase.EXTERNAL_CHANGE, timed_out=True))
 
 
 @pytest.mark.parametrize(
@@ -94,9 +94,9 @@ def test_edits_that_change_no_object_are_one_warning_that_names_every_field() ->
 
 def test_an_operator_that_repairs_no_child_gets_one_warning() -> None:
     key = key_of(config("1"))
-    deletion = trace(Deletion(1, key), step(OLD), step([kite()], Phase.DELETION, timed_out=True))
+    deletion = transcript(Deletion(1, key), step(OLD), step([kite()], Phase.DELETION, timed_out=True))
     history = ManualChange(1, key, parse("data.value"), config("2"))
-    change = trace(history, step(OLD), step(NEW, Phase.EXTERNAL_CHANGE, timed_out=True))
+    change = transcript(history, step(OLD), step(NEW, Phase.EXTERNAL_CHANGE, timed_out=True))
     assert titles(deletion, change) == [
         "warning: After someone deletes or changes a child, the operator does not repair ConfigMap default/a"
     ]
@@ -139,7 +139,7 @@ def test_differences_are_grouped_by_object_and_field_and_the_likeliest_come_firs
 
 @pytest.mark.parametrize(("field", "count"), [("spec.selector", 1), ("spec.strategy", 2)])
 def test_writes_that_are_rejected_for_different_fields_are_different_errors(field: str, count: int) -> None:
-    def rejected(edited: str, invalid: str) -> Trace:
+    def rejected(edited: str, invalid: str) -> Transcript:
         failed = request("update", config("2"), 422)._replace(message=f'"a" is invalid: {invalid}: bad {edited}')
         return edit(OLD, NEW, OLD, field=edited, requests=[failed], timed_out=True)
 
@@ -148,7 +148,7 @@ def test_writes_that_are_rejected_for_different_fields_are_different_errors(fiel
 
 @pytest.mark.parametrize(("exception", "count"), [("KeyError: 'b'", 1), ("TypeError", 2)])
 def test_crashes_with_one_exception_in_one_function_are_one_error(exception: str, count: int) -> None:
-    def crashed(field: str, exception: str) -> Trace:
+    def crashed(field: str, exception: str) -> Transcript:
         crash = Failure("the operator exited with status 1", is_crash=True)
         return edit(OLD, NEW, OLD, field=field, failure=crash, output=[thrown(exception)])
 

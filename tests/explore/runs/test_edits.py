@@ -9,9 +9,9 @@ import pytest
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.explore.runs.edits import EditBatch
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import Edit
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Request
+from crdkit.explore.transcripts.histories import Edit
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.requests import Request
 from tests.support.explore.builders import kite, make, request
 
 OUTSIDE = make("ConfigMap", metadata={"namespace": "kube-system"})

@@ -9,8 +9,8 @@ from kubernetes import client, config
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.explore.runs.journal import Journal
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.keys import describe
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.keys import describe
 from crdkit.explore.verdicts.differences import object_differences
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.testing import Server

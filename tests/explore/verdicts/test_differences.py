@@ -12,9 +12,9 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.explore.traces.histories import Deletion
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Phase
+from crdkit.explore.transcripts.histories import Deletion
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import Phase
 from crdkit.explore.verdicts.state import Masks, State
 from tests.support.explore.builders import (
     LIVE_UID,
@@ -33,7 +33,7 @@ from tests.support.explore.builders import (
     request,
     secret,
     step,
-    trace,
+    transcript,
 )
 
 
@@ -222,7 +222,7 @@ def test_what_the_garbage_collector_deletes_with_a_deleted_object_may_be_created
     owner = make("Service")
     owned = make("PersistentVolumeClaim", metadata={"ownerReferences": [{"uid": owner["metadata"]["uid"]}]})
     objects = [owner, owned, make("PersistentVolumeClaim", "other")]
-    deletion = trace(Deletion(1, key_of(owner)), step(objects), step(objects, Phase.DELETION, deleted=objects))
+    deletion = transcript(Deletion(1, key_of(owner)), step(objects), step(objects, Phase.DELETION, deleted=objects))
     assert remaining(evaluator(objects).evaluate(deletion)) == [
         "PersistentVolumeClaim default/other: was deleted and created again"
     ]

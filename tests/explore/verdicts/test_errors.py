@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.paths import parse
-from crdkit.explore.traces.histories import (
+from crdkit.explore.transcripts.histories import (
     Deletion,
     History,
     LateDependency,
@@ -17,9 +17,9 @@ from crdkit.explore.traces.histories import (
     ReferenceRun,
     Upgrade,
 )
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Change, Failure, Line, Phase
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.requests import Request
+from crdkit.explore.transcripts.transcript import Change, Failure, Line, Phase
 from crdkit.explore.verdicts.differences import Error
 from scripts.support import ROOT
 from tests.support.explore.builders import (
@@ -38,7 +38,7 @@ from tests.support.explore.builders import (
     request,
     step,
     thrown,
-    trace,
+    transcript,
 )
 
 OLD = [kite(), config("1")]
@@ -114,7 +114,7 @@ def test_a_rejected_write_does_not_count_once_its_custom_resource_is_gone() -> N
 def test_a_deletion_that_does_not_end_is_an_error() -> None:
     history = NamespaceDeletion(1, "default", [])
     namespace = make("Namespace", "default", DELETED | {"namespace": ""})
-    verdict = evaluator([kite()]).evaluate(trace(history, step([STUCK, namespace], Phase.EXTERNAL_CHANGE)))
+    verdict = evaluator([kite()]).evaluate(transcript(history, step([STUCK, namespace], Phase.EXTERNAL_CHANGE)))
     assert remaining(verdict) == ["Kite.example.com default/a: is still terminating (finalizers: none)"]
     assert errors(verdict) == ["stuck-deletion"]
     assert errors(evaluator([kite()]).evaluate(fault([STUCK]))) == []
@@ -163,7 +163,7 @@ def loop(end: float, *, changed: bool) -> list[Request]:
     ],
 )
 def test_a_loop_counts_if_it_goes_on_and_is_more_than_a_retry(phase: Phase, requests: list, expected: list) -> None:
-    late = trace(LateDependency(1, key_of(config("1")), {}), step(OLD, phase, requests=requests, is_idle=False))
+    late = transcript(LateDependency(1, key_of(config("1")), {}), step(OLD, phase, requests=requests, is_idle=False))
     assert errors(evaluator(OLD).evaluate(late)) == expected
 
 
@@ -177,19 +177,19 @@ def test_a_loop_counts_if_it_goes_on_and_is_more_than_a_retry(phase: Phase, requ
 )
 def test_a_write_that_keeps_being_rejected_is_shown_in_every_check(history: History, code: int, expected: list) -> None:
     requests = [request("update", config("1"), code, second) for second in range(3)]
-    verdict = evaluator(OLD).evaluate(trace(history, step(OLD, Phase.EXTERNAL_CHANGE, requests=requests)))
+    verdict = evaluator(OLD).evaluate(transcript(history, step(OLD, Phase.EXTERNAL_CHANGE, requests=requests)))
     assert (f"gets {code}" in remaining(verdict)[0], errors(verdict)) == (True, expected)
 
 
 def test_a_child_that_is_not_restored_hides_no_deleted_data() -> None:
     objects = [make("Service"), claim("1Gi")]
-    deletion = trace(Deletion(1, key_of(objects[0])), step(objects), step([], Phase.DELETION, deleted=objects))
+    deletion = transcript(Deletion(1, key_of(objects[0])), step(objects), step([], Phase.DELETION, deleted=objects))
     assert errors(evaluator(objects).evaluate(deletion)) == ["deleted-data"]
 
 
 def test_a_child_that_is_not_restored_hides_no_other_deleted_child() -> None:
     objects = [make("Service"), config("1")]
-    deletion = trace(Deletion(1, key_of(objects[0])), step(objects), step([], Phase.DELETION, deleted=objects))
+    deletion = transcript(Deletion(1, key_of(objects[0])), step(objects), step([], Phase.DELETION, deleted=objects))
     assert remaining(evaluator(objects).evaluate(deletion)) == [
         "ConfigMap default/a: exists only in a fresh install",
         "Service default/a: is not created again",
@@ -199,7 +199,7 @@ def test_a_child_that_is_not_restored_hides_no_other_deleted_child() -> None:
 def test_a_change_by_another_client_hides_no_deleted_data() -> None:
     history = ManualChange(1, key_of(config("1")), parse("data.value"), config("1"))
     objects = [config("1"), claim("1Gi")]
-    changed = trace(history, step(objects), step(objects, Phase.EXTERNAL_CHANGE, deleted=[claim("1Gi")]))
+    changed = transcript(history, step(objects), step(objects, Phase.EXTERNAL_CHANGE, deleted=[claim("1Gi")]))
     assert errors(evaluator(objects).evaluate(changed)) == ["deleted-data"]
 
 
@@ -217,7 +217,7 @@ def test_a_forbidden_create_has_no_name_and_may_succeed_later() -> None:
 def test_a_later_step_may_grant_a_permission(code: int, expected: list[str]) -> None:
     rejected = step(OLD, requests=[request("update", config("1"), code)])
     granted = step(NEW, index=2, requests=[request("update", config("2"))])
-    source = evaluator_of([trace(ReferenceRun(0), rejected, granted)])
+    source = evaluator_of([transcript(ReferenceRun(0), rejected, granted)])
     assert errors(source.results()[0].verdicts[0]) == expected
 
 
@@ -243,7 +243,7 @@ def test_a_field_can_differ_after_an_edit_and_again_after_it_is_undone() -> None
 
 def test_a_missing_child_after_an_upgrade_is_a_warning() -> None:
     verdict = evaluator(OLD).evaluate(
-        trace(Upgrade(1), step(OLD, Phase.PREVIOUS_RELEASE), step([kite()], Phase.UPGRADE))
+        transcript(Upgrade(1), step(OLD, Phase.PREVIOUS_RELEASE), step([kite()], Phase.UPGRADE))
     )
     assert (remaining(verdict), errors(verdict)) == (["ConfigMap default/a: exists only in a fresh install"], [])
 

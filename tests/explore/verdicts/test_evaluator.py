@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from crdkit.explore.report.report import ExplorationReport, reason_of
-from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.trace import Failure, Line, Trace
+from crdkit.explore.transcripts.histories import ReferenceRun
+from crdkit.explore.transcripts.transcript import Failure, Line, Transcript
 from tests.support.explore.builders import (
     config,
     edit,
@@ -24,7 +24,7 @@ from tests.support.explore.builders import (
     secret,
     step,
     timeout_reference,
-    trace,
+    transcript,
 )
 
 BEFORE = [kite(), config("1")]
@@ -38,16 +38,16 @@ REJECTED = edit(BEFORE, FRESH, BEFORE, requests=[request("update", config("2"), 
 NO_WAIT = "no run has waited for the whole recovery timeout"
 
 
-def shared(alone: Trace) -> Trace:
+def shared(alone: Transcript) -> Transcript:
     return replace(alone, is_copy=True)
 
 
-def statuses(*traces: Trace) -> list[str]:
-    return [result.status for result in explored(evaluator(BEFORE), *traces).results()]
+def statuses(*transcripts: Transcript) -> list[str]:
+    return [result.status for result in explored(evaluator(BEFORE), *transcripts).results()]
 
 
 @pytest.mark.parametrize(
-    ("traces", "status", "reason"),
+    ("transcripts", "status", "reason"),
     [
         ([PASSED], "passed", ""),
         ([WAITED, HURRIED, WAITING_REFERENCE], "differed", ""),
@@ -70,17 +70,17 @@ def statuses(*traces: Trace) -> list[str]:
         ([replace(fault(BEFORE), has_fired=False)], "inconclusive", "the fault never fired"),
         ([replace(PASSED, steps=PASSED.steps[:2])], "inconclusive", "the run ended early"),
         ([replace(PASSED, is_cut_short=True)], "inconclusive", "the time limit has ended the run"),
-        ([Trace(PASSED.history, [], error="the setup failed")], "inconclusive", "the setup failed"),
+        ([Transcript(PASSED.history, [], error="the setup failed")], "inconclusive", "the setup failed"),
     ],
 )
-def test_outcome_of_the_attempts_at_one_history(traces: list[Trace], status: str, reason: str) -> None:
-    source = explored(evaluator(BEFORE), *traces)
+def test_outcome_of_the_attempts_at_one_history(transcripts: list[Transcript], status: str, reason: str) -> None:
+    source = explored(evaluator(BEFORE), *transcripts)
     (result,) = source.results()
     assert (result.status, reason_of(result)) == (status, reason)
     assert len(findings(source)) == (status in ("failed", "differed"))
 
 
-def test_a_history_without_a_trace_is_not_tried() -> None:
+def test_a_history_without_a_transcript_is_not_tried() -> None:
     source = evaluator(BEFORE)
     source.exploration.plan = [PASSED.history]
     assert [result.status for result in source.results()] == ["not tried"]
@@ -96,14 +96,14 @@ def test_another_edit_with_the_same_difference_needs_its_own_wait() -> None:
     [(WAITED, PASSED, "inconclusive"), (WAITED, HURRIED, "passed"), (HURRIED, PASSED, "passed")],
 )
 def test_a_pass_in_a_shared_run_counts_unless_edits_affect_each_other(
-    together: Trace, alone: Trace, status: str
+    together: Transcript, alone: Transcript, status: str
 ) -> None:
     other = shared(edit(BEFORE, FRESH, FRESH, field="spec.other"))
     assert statuses(other, shared(together), alone)[0] == status
 
 
 def test_an_error_is_confirmed_by_the_same_for_another_object_of_its_kind() -> None:
-    def rejected(name: str) -> Trace:
+    def rejected(name: str) -> Transcript:
         return fault(
             BEFORE, requests=[request("update", secret(name), 400, second) for second in range(3)], timed_out=True
         )
@@ -144,7 +144,7 @@ def test_a_value_that_only_the_edit_creates_is_random_if_two_fresh_creates_diffe
 
 def test_a_panic_of_the_references_is_one_finding_and_hides_no_other() -> None:
     output = [Line(1, "Observed a panic: nil map")]
-    source = evaluator_of([trace(ReferenceRun(number), step(BEFORE, output=output)) for number in range(2)])
+    source = evaluator_of([transcript(ReferenceRun(number), step(BEFORE, output=output)) for number in range(2)])
     assert findings(source) == ["warning: In a fresh install, the operator logs a panic"]
     assert remaining(source.evaluate(fault(BEFORE, output=output))) == []
     other = fault(BEFORE, output=[Line(1, "Observed a panic: other")])
@@ -159,7 +159,7 @@ def test_an_error_in_one_evaluation_leaves_only_that_history_inconclusive() -> N
 
 @pytest.mark.parametrize(("replays", "is_interference"), [([], False), ([CRASHED], False), ([PASSED], True)])
 def test_a_shared_crash_is_interference_only_if_no_edit_has_it_alone(
-    replays: list[Trace], is_interference: bool
+    replays: list[Transcript], is_interference: bool
 ) -> None:
     innocent = edit(BEFORE, FRESH, FRESH, field="spec.other")
     together = [shared(CRASHED), shared(replace(CRASHED, history=innocent.history))]
@@ -168,9 +168,11 @@ def test_a_shared_crash_is_interference_only_if_no_edit_has_it_alone(
 
 
 @pytest.mark.parametrize(
-    ("traces", "may_pass"),
+    ("transcripts", "may_pass"),
     [([shared(CRASHED)], False), ([REJECTED, PASSED], False), ([CRASHED, PASSED], True), ([WAITED], True)],
 )
-def test_an_unconfirmed_error_is_no_pass_unless_it_is_a_single_crash(traces: list[Trace], may_pass: bool) -> None:
-    report = ExplorationReport(explored(evaluator(BEFORE), fault(BEFORE), *traces))
+def test_an_unconfirmed_error_is_no_pass_unless_it_is_a_single_crash(
+    transcripts: list[Transcript], may_pass: bool
+) -> None:
+    report = ExplorationReport(explored(evaluator(BEFORE), fault(BEFORE), *transcripts))
     assert (report.why_unchecked() == "") == may_pass

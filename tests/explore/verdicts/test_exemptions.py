@@ -1,4 +1,4 @@
-"""Each exemption applies to one trace, does not apply to a similar one, and can be turned off."""
+"""Each exemption applies to one transcript, does not apply to a similar one, and can be turned off."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.explore.traces.histories import InjectedFault, ReferenceRun, Upgrade
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Target
-from crdkit.explore.traces.trace import Failure, Line, Phase, Trace
+from crdkit.explore.transcripts.histories import InjectedFault, ReferenceRun, Upgrade
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.requests import Target
+from crdkit.explore.transcripts.transcript import Failure, Line, Phase, Transcript
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.exemptions import NAMES
 from scripts import exemptions_page
@@ -32,10 +32,10 @@ from tests.support.explore.builders import (
     secret,
     step,
     timeout_reference,
-    trace,
+    transcript,
 )
 
-Case = tuple[Evaluator, Trace]
+Case = tuple[Evaluator, Transcript]
 PANIC = 'admission webhook "a" denied the request: panic: runtime error'
 
 
@@ -66,7 +66,7 @@ def rules(field: str, *keys: str) -> JsonObject:
 
 
 def panicking(line: Line) -> Case:
-    reference = trace(ReferenceRun(0), step([kite()], output=[Line(1, "12:00 panic: nil map", "main.count")]))
+    reference = transcript(ReferenceRun(0), step([kite()], output=[Line(1, "12:00 panic: nil map", "main.count")]))
     return evaluator_of([reference]), fault([kite()], output=[line])
 
 
@@ -76,7 +76,7 @@ def down(*remaining_samples: JsonObject) -> Case:
     first = step([kite(), secret(), *remaining_samples], requests=[request("create", secret(), 201)])
     steps = step([kite()], Phase.DOWN), step(remaining_samples, Phase.FAULT, 2)
     history = InjectedFault("down", 1, Target("create"))
-    return evaluator_of([trace(ReferenceRun(0), first, last)]), trace(history, *steps, has_fired=True)
+    return evaluator_of([transcript(ReferenceRun(0), first, last)]), transcript(history, *steps, has_fired=True)
 
 
 def with_default(value: str) -> Case:
@@ -85,7 +85,7 @@ def with_default(value: str) -> Case:
     schema = {"properties": {"spec": {"properties": {"mode": {"default": "plain"}}}}}
     versions = [{"storage": False}, {"storage": True, "schema": {"openAPIV3Schema": schema}}]
     spec = {"group": "example.com", "names": {"kind": "Kite"}, "versions": versions}
-    source.exploration.traces[0].crds = [{"spec": spec}]
+    source.exploration.transcripts[0].crds = [{"spec": spec}]
     return source, evaluated
 
 
@@ -101,7 +101,7 @@ def upgraded(*requests: Any) -> Case:
     result = evaluator([config("new")])
     result.policy = result.policy._replace(installed=frozenset([key_of(config(""))._replace(namespace="")]))
     steps = step([config("old")], Phase.PREVIOUS_RELEASE), step([config("old")], Phase.UPGRADE, requests=list(requests))
-    return result, trace(Upgrade(1), *steps)
+    return result, transcript(Upgrade(1), *steps)
 
 
 def with_spec(**spec: Any) -> JsonObject:
@@ -110,7 +110,7 @@ def with_spec(**spec: Any) -> JsonObject:
 
 LOG = ("Starting True", "Error True", "Starting True")
 CASES: dict[str, tuple[Callable[[], Case], ...]] = {
-    # Each key begins with the name of an exemption. Its first trace is exempted, and the others differ.
+    # Each key begins with the name of an exemption. Its first transcript is exempted, and the others differ.
     "ignored": (
         lambda: faulty(config("1"), config("2"), ignore=["ConfigMap: data"]),
         lambda: faulty(config("1"), config("2"), ignore=["ConfigMap: metadata"]),
@@ -229,8 +229,8 @@ def test_does_not_apply(case: str, number: int) -> None:
     assert differs
 
 
-def test_each_exemption_has_a_trace_to_which_it_does_not_apply() -> None:
-    assert {case.partition(":")[0] for case, traces in CASES.items() if len(traces) > 1} == set(NAMES)
+def test_each_exemption_has_a_transcript_to_which_it_does_not_apply() -> None:
+    assert {case.partition(":")[0] for case, transcripts in CASES.items() if len(transcripts) > 1} == set(NAMES)
 
 
 def test_an_edit_does_not_pass_if_the_job_that_should_be_running_is_gone() -> None:

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from crdkit.explore.traces.histories import LateDependency, Neighbor, Renaming
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Failure, Phase
+from crdkit.explore.transcripts.histories import LateDependency, Neighbor, Renaming
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import Failure, Phase
 from crdkit.explore.verdicts.verdict import Verdict
 from tests.support.explore.builders import (
     Objects,
@@ -24,7 +24,7 @@ from tests.support.explore.builders import (
     request,
     secret,
     step,
-    trace,
+    transcript,
 )
 
 ERROR = "metadata.name: must not contain dots"
@@ -36,7 +36,7 @@ def renamed(objects: Objects, description: str = "a dot", **details: Any) -> Ver
     """Evaluate a run with another name. The reference has a Service."""
     history = Renaming("names:Kite/a:dot", 1, key_of(kite()), "a.b", description, [])
     return evaluator([kite(), make("Service")]).evaluate(
-        trace(history, step(objects, Phase.EXTERNAL_CHANGE, **details))
+        transcript(history, step(objects, Phase.EXTERNAL_CHANGE, **details))
     )
 
 
@@ -72,7 +72,7 @@ def with_neighbor(*values: str, has_acted: bool = True) -> Verdict:
     requests = [request("create", other, 201)] if has_acted else []
     steps = [step([kite(), other, config(value)], Phase.EXTERNAL_CHANGE) for value in values]
     history = Neighbor(1, "name", [[other]])
-    evaluated = trace(history, step([other], Phase.PREPARATION, requests=requests), *steps)
+    evaluated = transcript(history, step([other], Phase.PREPARATION, requests=requests), *steps)
     return evaluator([kite(), config("a=1")]).evaluate(evaluated)
 
 
@@ -98,7 +98,7 @@ def test_only_the_neighbors_own_object_may_be_replaced_after_it_is_gone(owner: s
         step([kite(), other, owned(first, make("Kite", owner))], Phase.EXTERNAL_CHANGE),
         step([kite(), owned(second, kite())], Phase.EXTERNAL_CHANGE, deleted=[first]),
     ]
-    verdict = evaluator([kite(), owned(first, kite())]).evaluate(trace(Neighbor(1, "name", [[other]]), *steps))
+    verdict = evaluator([kite(), owned(first, kite())]).evaluate(transcript(Neighbor(1, "name", [[other]]), *steps))
     assert ("ConfigMap default/shared: was deleted and created again" in remaining(verdict)) == differs
 
 
@@ -107,7 +107,7 @@ def beside(alone: Objects, *later: Objects, reference: Objects, **details: Any) 
     other = make("Kite", "a2")
     first = step([other, *alone], Phase.PREPARATION, requests=[request("create", other, 201)])
     steps = [step([kite(), other, *objects], Phase.EXTERNAL_CHANGE, **details) for objects in later]
-    return evaluator([kite(), *reference]).evaluate(trace(Neighbor(1, "name", [[other]]), first, *steps))
+    return evaluator([kite(), *reference]).evaluate(transcript(Neighbor(1, "name", [[other]]), first, *steps))
 
 
 @pytest.mark.parametrize(("namespaces", "differs"), [(["other", "default"], False), (["other", "other"], True)])
@@ -154,7 +154,7 @@ def test_a_complaint_about_a_dependency_must_go_away_when_it_arrives() -> None:
     waiting = kite(problem="no Secret")
     history = LateDependency(1, key_of(secret()), secret())
     steps = step([waiting], Phase.PREPARATION), step([waiting, secret()], Phase.EXTERNAL_CHANGE)
-    verdict = evaluator([kite(), secret()]).evaluate(trace(history, *steps))
+    verdict = evaluator([kite(), secret()]).evaluate(transcript(history, *steps))
     assert remaining(verdict) == [
         'Kite.example.com default/a: status.problem: "no Secret", but unset in a fresh install'
     ]

@@ -9,9 +9,9 @@ import pytest
 
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.traces.histories import ReferenceRun, TimeoutReference
-from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Failure, Line, StepTrace, Trace
+from crdkit.explore.transcripts.histories import ReferenceRun, TimeoutReference
+from crdkit.explore.transcripts.requests import Request
+from crdkit.explore.transcripts.transcript import Failure, Line, StepTranscript, Transcript
 from tests.support.explore.builders import (
     claim,
     config,
@@ -26,7 +26,7 @@ from tests.support.explore.builders import (
     secret,
     step,
     thrown,
-    trace,
+    transcript,
 )
 from tests.support.explore.recordings import report_on
 
@@ -38,13 +38,13 @@ MONITOR = request("create", make("Monitor"), 404)
 UNKNOWN = MONITOR._replace(key=MONITOR.key._replace(group_kind=GroupKind("", "monitors")))
 
 
-def installed(**details: Any) -> StepTrace:
+def installed(**details: Any) -> StepTranscript:
     return step([kite(), config("1")], **{"requests": [CREATE], "timed_out": True} | details)
 
 
-def report(*steps: StepTrace, ignore: tuple[str, ...] = ()) -> ExplorationReport:
+def report(*steps: StepTranscript, ignore: tuple[str, ...] = ()) -> ExplorationReport:
     return ExplorationReport(
-        evaluator_of([trace(ReferenceRun(number), own) for number, own in enumerate(steps)], ignore)
+        evaluator_of([transcript(ReferenceRun(number), own) for number, own in enumerate(steps)], ignore)
     )
 
 
@@ -126,7 +126,7 @@ def test_an_operator_may_create_an_object_after_a_failed_patch() -> None:
     ],
 )
 def test_a_broken_reference_is_never_a_pass(steps: list, status: int, first_line: str, tmp_path: Path) -> None:
-    exploration = evaluator_of([Trace(ReferenceRun(number), steps) for number in range(2)]).exploration
+    exploration = evaluator_of([Transcript(ReferenceRun(number), steps) for number in range(2)]).exploration
     result = report_on(exploration)
     assert (result.exit_code, result.stdout.splitlines()[1]) == (status, first_line)
     assert "crdkit: there is nothing to explore" in result.stderr
@@ -136,9 +136,9 @@ def test_a_broken_reference_is_never_a_pass(steps: list, status: int, first_line
 def test_a_crash_in_one_reference_neither_stops_the_exploration_nor_hides_another_crash() -> None:
     crashed = installed(failure=EXIT)
     source = evaluator_of(
-        [trace(ReferenceRun(number), own) for number, own in enumerate([installed()] * 2 + [crashed])]
+        [transcript(ReferenceRun(number), own) for number, own in enumerate([installed()] * 2 + [crashed])]
     )
-    source.add(trace(TimeoutReference(1), crashed))
+    source.add(transcript(TimeoutReference(1), crashed))
     assert findings(source) == ["error: In a fresh install, the operator crashes"]
     assert errors(source.evaluate(fault([], failure=EXIT))) == ["crash"]
     once = report(installed(), installed(), crashed)
@@ -151,13 +151,13 @@ def test_a_claim_that_the_operator_replaces_in_a_step_of_the_scenario_is_an_erro
 ) -> None:
     steps = step([claim("1Gi")]), step([claim("2Gi")], index=2, requests=requests, deleted=[claim("1Gi")])
     title = "error: In a fresh install, PersistentVolumeClaim default/a is deleted with its data"
-    assert findings(evaluator_of([trace(ReferenceRun(0), *steps)])) == [title] * expected
+    assert findings(evaluator_of([transcript(ReferenceRun(0), *steps)])) == [title] * expected
 
 
 def test_a_rejected_create_is_no_error_if_it_succeeds_later() -> None:
     forbidden = [CREATE, request("create", secret(), 403)]
     steps = installed(requests=forbidden), step([secret()], index=2, requests=[request("create", secret(), 201)])
-    assert [title[:7] for title in findings(evaluator_of([trace(ReferenceRun(0), *steps)]))] == ["warning"]
-    source = evaluator_of([trace(ReferenceRun(0), installed(requests=forbidden, timed_out=False))])
-    source.add(trace(TimeoutReference(1), installed(requests=[*forbidden, request("create", secret(), 201)])))
+    assert [title[:7] for title in findings(evaluator_of([transcript(ReferenceRun(0), *steps)]))] == ["warning"]
+    source = evaluator_of([transcript(ReferenceRun(0), installed(requests=forbidden, timed_out=False))])
+    source.add(transcript(TimeoutReference(1), installed(requests=[*forbidden, request("create", secret(), 201)])))
     assert source.results() == []

@@ -8,8 +8,8 @@ import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.traces.histories import NamespaceDeletion, ReferenceRun, TimeoutReference
-from crdkit.explore.traces.trace import Phase, StepTrace
+from crdkit.explore.transcripts.histories import NamespaceDeletion, ReferenceRun, TimeoutReference
+from crdkit.explore.transcripts.transcript import Phase, StepTranscript
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.evaluator import Evaluator
 from tests.support.explore.builders import (
@@ -28,20 +28,20 @@ from tests.support.explore.builders import (
     secret,
     step,
     timeout_reference,
-    trace,
+    transcript,
 )
 
 
-def deletion(made: Objects, left: Objects, **details: Any) -> list[StepTrace]:
+def deletion(made: Objects, left: Objects, **details: Any) -> list[StepTranscript]:
     """Return the steps in which the operator makes some objects for a Kite, and the Kite is deleted."""
     requests = [request("create", obj, 201) for obj in made]
     return [step([kite(), *made], requests=requests), step(left, index=2, requests=[], **details)]
 
 
 def explored(made: Objects, left: Objects, in_the_end: Objects | None, *ignore: str) -> Evaluator:
-    source = evaluator_of([trace(ReferenceRun(number), *deletion(made, left)) for number in range(2)], ignore)
+    source = evaluator_of([transcript(ReferenceRun(number), *deletion(made, left)) for number in range(2)], ignore)
     if in_the_end is not None:
-        source.add(trace(TimeoutReference(2), *deletion(made, in_the_end, timed_out=True)))
+        source.add(transcript(TimeoutReference(2), *deletion(made, in_the_end, timed_out=True)))
     return source
 
 
@@ -76,7 +76,7 @@ def test_a_shared_leftover_of_the_references_hides_no_other_of_its_kind() -> Non
     shared = make("ConfigMap", "shared", {"uid": "1"})
     steps = deletion([shared, config("1")], [shared, config("1")])
     steps[1].phase = Phase.EXTERNAL_CHANGE
-    verdict = explored([shared], [shared], [shared]).evaluate(trace(NamespaceDeletion(1, "default", []), *steps))
+    verdict = explored([shared], [shared], [shared]).evaluate(transcript(NamespaceDeletion(1, "default", []), *steps))
     assert [own.difference.subject for own in verdict.observations if own.difference.error] == ["ConfigMap default/a"]
 
 
@@ -107,7 +107,7 @@ def test_the_objects_of_a_remaining_custom_resource_are_no_leftovers() -> None:
     made = [make("ConfigMap", name, {"uid": name}) for name in ("a-own", "a2-own", "shared")]
     steps = deletion(made, [other, *made], timed_out=True)
     steps[0] = step([kite(), other, *made], requests=steps[0].requests)
-    source = evaluator_of([trace(ReferenceRun(number), *steps) for number in range(2)])
+    source = evaluator_of([transcript(ReferenceRun(number), *steps) for number in range(2)])
     assert findings(source) == [
         "error: In a fresh install, the deletion of the custom resource leaves ConfigMap default/a-own"
     ]
@@ -194,7 +194,7 @@ def test_a_selector_must_not_match_the_pods_of_another_custom_resource(
     other_pod = make("Pod", "b-0", {"labels": {"app": "kite", "kite": "b"}})
     objects = [first, second, owned(make("Service", spec={"selector": selector}), first), owned(other_pod, second)]
     source = evaluator_of(
-        [trace(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
+        [transcript(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
     )
     assert (
         findings(source)
@@ -208,7 +208,7 @@ def test_without_owners_the_names_show_whose_selector_overlaps(other: str) -> No
     labels = {"app": "kite", "product": other[0]}
     objects = [kite(), make("Kite", other), service, make("Pod", f"{other}-0", {"uid": "2", "labels": labels})]
     source = evaluator_of(
-        [trace(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
+        [transcript(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
     )
     assert findings(source) == [
         "error: In a fresh install, the pods of another custom resource are selected by Service default/a-web"
@@ -220,5 +220,5 @@ def test_an_orphaned_pod_is_a_leftover() -> None:
     orphan = make("Pod", "a-1")
     steps = deletion([job], [orphan], timed_out=True)
     steps[0].snapshot.objects.append(owned(orphan, job))
-    source = evaluator_of([trace(ReferenceRun(number), *steps) for number in range(2)])
+    source = evaluator_of([transcript(ReferenceRun(number), *steps) for number in range(2)])
     assert findings(source) == ["error: In a fresh install, the deletion of the custom resource leaves Pod default/a-1"]

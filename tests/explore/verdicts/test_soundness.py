@@ -8,10 +8,10 @@ import pytest
 
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.explore.report import text
-from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Line
+from crdkit.explore.transcripts.histories import ReferenceRun
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.requests import Request
+from crdkit.explore.transcripts.transcript import Line
 from crdkit.explore.verdicts import soundness
 from tests.support.explore.builders import (
     RETRYING,
@@ -25,7 +25,7 @@ from tests.support.explore.builders import (
     request,
     step,
     thrown,
-    trace,
+    transcript,
 )
 
 CRASHING = pod(
@@ -45,8 +45,10 @@ UNKNOWN = [
 
 def problems(objects: Objects, *ignore: str, **details: Any) -> list[str]:
     details["requests"] = [request("create", kite(), 201), *details.get("requests", ())]
-    traces = [trace(ReferenceRun(number), step(objects, **details), step(objects, index=2)) for number in range(2)]
-    return [problem.description for problem in evaluator_of(traces, ignore).reference.problems]
+    transcripts = [
+        transcript(ReferenceRun(number), step(objects, **details), step(objects, index=2)) for number in range(2)
+    ]
+    return [problem.description for problem in evaluator_of(transcripts, ignore).reference.problems]
 
 
 @pytest.mark.parametrize(
@@ -77,13 +79,15 @@ def test_the_message_of_a_pod_does_not_make_it_a_problem() -> None:
 
 
 def test_a_pod_may_fail_if_a_rule_says_so() -> None:
-    assert evaluator_of([trace(ReferenceRun(0), step([CRASHING], scripted=[CRASHING]))]).reference.problems == []
+    assert evaluator_of([transcript(ReferenceRun(0), step([CRASHING], scripted=[CRASHING]))]).reference.problems == []
 
 
 def test_all_problems_are_listed_at_once_with_the_errors() -> None:
     output = [thrown("OSError: Connection refused"), Line(2, "ERROR a is forbidden: User b"), Line(3, "bye")]
     failed = step([UNSCHEDULABLE], requests=UNKNOWN, output=output, unmet=["Ready"])
-    source = evaluator_of([trace(ReferenceRun(0), failed, missing_rules=['no exec handler is registered for "ls"'])])
+    source = evaluator_of(
+        [transcript(ReferenceRun(0), failed, missing_rules=['no exec handler is registered for "ls"'])]
+    )
     failed.requests = [*UNKNOWN, request("create", UNSCHEDULABLE, 101, subresource="exec")]
     lines = text.describe_problems(source.reference).splitlines()
     assert [line[:40] for line in lines] == [
@@ -117,7 +121,7 @@ def test_an_operator_is_worth_exploring_if_it_creates_an_object_or_writes_withou
     requests: list[Request], details: dict, is_broken: bool
 ) -> None:
     applied = step([kite()], requests=requests, **details)
-    assert evaluator_of([trace(ReferenceRun(0), applied)]).reference.is_broken == is_broken
+    assert evaluator_of([transcript(ReferenceRun(0), applied)]).reference.is_broken == is_broken
 
 
 RAISED = Line(1, "[ERROR] Handler 'create' failed with an exception and will try again in 60 seconds: 'size'")
@@ -140,7 +144,7 @@ def test_a_handler_that_has_failed_is_a_problem_at_once_and_one_that_waits_only_
     sample: dict, output: list[Line], ignore: list[str], finality: list[bool]
 ) -> None:
     applied = step([sample], output=output)
-    found = soundness.problems_of(trace(ReferenceRun(0), applied), applied, Ignore(ignore))
+    found = soundness.problems_of(transcript(ReferenceRun(0), applied), applied, Ignore(ignore))
     assert [problem.is_final for problem in found] == finality
 
 

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from crdkit.explore.traces.histories import History, NamespaceDeletion, ReferenceRun, Renaming
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Phase, Trace
+from crdkit.explore.transcripts.histories import History, NamespaceDeletion, ReferenceRun, Renaming
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import Phase, Transcript
 from crdkit.explore.verdicts.waiting import Waiting
 from tests.support.explore.builders import (
     RETRYING,
@@ -21,7 +21,7 @@ from tests.support.explore.builders import (
     step,
     thrown,
     timeout_reference,
-    trace,
+    transcript,
 )
 
 RIGHT = [kite(), config("1")]
@@ -34,7 +34,7 @@ def waiting() -> Waiting:
     return Waiting(evaluator(RIGHT))
 
 
-def may_end(waiting: Waiting, unfinished: Trace) -> bool:
+def may_end(waiting: Waiting, unfinished: Transcript) -> bool:
     waiting.update(unfinished)
     return waiting.may_end(unfinished.history.id)
 
@@ -101,10 +101,10 @@ def test_a_timeout_reference_always_waits(waiting: Waiting) -> None:
 
 
 def test_a_reference_waits_to_see_whether_a_rejection_is_repeated(waiting: Waiting) -> None:
-    def reference(rejections: int, ended: float, *, has_written: bool = True) -> Trace:
+    def reference(rejections: int, ended: float, *, has_written: bool = True) -> Transcript:
         requests = [request("update", kite())] if has_written else []
         requests += [request("create", config("1"), 403, second) for second in range(rejections)]
-        return trace(ReferenceRun(0), step(RIGHT, requests=requests, ended=ended))
+        return transcript(ReferenceRun(0), step(RIGHT, requests=requests, ended=ended))
 
     assert not may_end(waiting, reference(1, 2))
     assert may_end(waiting, reference(1, 20))
@@ -112,8 +112,8 @@ def test_a_reference_waits_to_see_whether_a_rejection_is_repeated(waiting: Waiti
 
 
 def test_a_reference_waits_to_see_whether_the_operator_recovers_from_an_exception(waiting: Waiting) -> None:
-    def reference(**details: float) -> Trace:
-        return trace(ReferenceRun(0), step(RIGHT, output=[thrown()], **details))
+    def reference(**details: float) -> Transcript:
+        return transcript(ReferenceRun(0), step(RIGHT, output=[thrown()], **details))
 
     assert not may_end(waiting, reference(ended=2))
     assert may_end(waiting, reference(ended=20))
@@ -122,18 +122,22 @@ def test_a_reference_waits_to_see_whether_the_operator_recovers_from_an_exceptio
 
 @pytest.mark.parametrize("unfinished", [RETRYING, TERMINATING])
 def test_a_reference_waits_once_for_unfinished_work(waiting: Waiting, unfinished: dict) -> None:
-    assert not may_end(waiting, trace(ReferenceRun(0), step([unfinished])))
-    assert may_end(waiting, trace(ReferenceRun(0), step([unfinished], timed_out=True), step([unfinished], index=2)))
-    assert may_end(Waiting(evaluator(RIGHT, ignore=["Kite"])), trace(ReferenceRun(0), step([unfinished])))
+    assert not may_end(waiting, transcript(ReferenceRun(0), step([unfinished])))
+    assert may_end(
+        waiting, transcript(ReferenceRun(0), step([unfinished], timed_out=True), step([unfinished], index=2))
+    )
+    assert may_end(Waiting(evaluator(RIGHT, ignore=["Kite"])), transcript(ReferenceRun(0), step([unfinished])))
 
 
 def test_after_a_problem_of_the_setup_a_reference_waits_for_nothing_else(waiting: Waiting) -> None:
-    assert may_end(waiting, trace(ReferenceRun(0), step(unmet=["Ready"], timed_out=True), step([RETRYING], index=2)))
+    assert may_end(
+        waiting, transcript(ReferenceRun(0), step(unmet=["Ready"], timed_out=True), step([RETRYING], index=2))
+    )
 
 
 def test_an_error_in_one_check_is_waited_for_again_in_another(waiting: Waiting) -> None:
-    def deleted(history: History, **details: bool) -> Trace:
-        return trace(history, step(RIGHT), step([TERMINATING], Phase.EXTERNAL_CHANGE, **details))
+    def deleted(history: History, **details: bool) -> Transcript:
+        return transcript(history, step(RIGHT), step([TERMINATING], Phase.EXTERNAL_CHANGE, **details))
 
     waited = deleted(NamespaceDeletion(1, "other", []), timed_out=True)
     assert may_end(waiting, replace(waited, steps=[*waited.steps, step([TERMINATING], Phase.EXTERNAL_CHANGE)]))
@@ -147,9 +151,9 @@ def test_at_the_time_limit_the_steps_that_are_at_rest_count(waiting: Waiting) ->
 
 
 def test_a_reference_waits_for_an_operator_that_is_computing(waiting: Waiting) -> None:
-    assert not may_end(waiting, trace(ReferenceRun(0), step(RIGHT, is_idle=False)))
+    assert not may_end(waiting, transcript(ReferenceRun(0), step(RIGHT, is_idle=False)))
     assert may_end(
-        waiting, trace(ReferenceRun(0), step(RIGHT, is_idle=False, timed_out=True), step(RIGHT, is_idle=False))
+        waiting, transcript(ReferenceRun(0), step(RIGHT, is_idle=False, timed_out=True), step(RIGHT, is_idle=False))
     )
 
 

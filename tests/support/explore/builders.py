@@ -1,4 +1,4 @@
-"""Builds traces by hand, for the cases that the small operators do not produce."""
+"""Builds transcripts by hand, for the cases that the small operators do not produce."""
 
 from __future__ import annotations
 
@@ -8,11 +8,19 @@ from typing import Any
 from crdkit.apimachinery.meta.paths import parse
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Edit, History, InjectedFault, ReferenceRun, TimeoutReference
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Request, Target
-from crdkit.explore.traces.trace import Exploration, Line, Phase, Snapshot, StepOutline, StepTrace, Trace
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import Edit, History, InjectedFault, ReferenceRun, TimeoutReference
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.requests import Request, Target
+from crdkit.explore.transcripts.transcript import (
+    Exploration,
+    Line,
+    Phase,
+    Snapshot,
+    StepOutline,
+    StepTranscript,
+    Transcript,
+)
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.verdict import Verdict
 
@@ -82,7 +90,7 @@ RETRYING = kite(kopf={"progress": {"create": {"failure": False, "retries": 1, "s
 """A Kite whose kopf handler has failed."""
 
 
-def step(objects: Objects = (), phase: Phase = Phase.SCENARIO, index: int = 1, **details: Any) -> StepTrace:
+def step(objects: Objects = (), phase: Phase = Phase.SCENARIO, index: int = 1, **details: Any) -> StepTranscript:
     snapshot = Snapshot(
         objects=list(objects),
         compared=frozenset(key_of(obj) for obj in objects if not keys.is_derived(obj)),
@@ -94,52 +102,54 @@ def step(objects: Objects = (), phase: Phase = Phase.SCENARIO, index: int = 1, *
     details.setdefault("requests", [request("create", kite(), 201)] if phase is Phase.SCENARIO and index else [])
     details.setdefault("ended", 20)
     title = f"step {index}" if phase in (Phase.SCENARIO, Phase.FAULT) else phase.value
-    return StepTrace(title, phase, index, snapshot=snapshot, **details)
+    return StepTranscript(title, phase, index, snapshot=snapshot, **details)
 
 
-def trace(history: History, *steps: StepTrace, **details: Any) -> Trace:
-    return Trace(history, [step(index=0), *steps], NOW, **details)
+def transcript(history: History, *steps: StepTranscript, **details: Any) -> Transcript:
+    return Transcript(history, [step(index=0), *steps], NOW, **details)
 
 
 def evaluator(*runs: Objects, ignore: Sequence[str] = (), disabled: str = "", given: Sequence[str] = ()) -> Evaluator:
     """Return an evaluator with references of one step, which have ended with some objects."""
-    traces = [trace(ReferenceRun(number), step(objects)) for number, objects in enumerate(runs)]
-    return evaluator_of(traces, ignore=ignore, disabled=disabled, given=given)
+    transcripts = [transcript(ReferenceRun(number), step(objects)) for number, objects in enumerate(runs)]
+    return evaluator_of(transcripts, ignore=ignore, disabled=disabled, given=given)
 
 
 def evaluator_of(
-    traces: list[Trace], ignore: Sequence[str] = (), disabled: str = "", given: Sequence[str] = ()
+    transcripts: list[Transcript], ignore: Sequence[str] = (), disabled: str = "", given: Sequence[str] = ()
 ) -> Evaluator:
-    outlines = [StepOutline(own.title, 1) for own in traces[0].steps]
-    exploration = Exploration("scenario.yaml", outlines, given=frozenset(given), traces=traces)
+    outlines = [StepOutline(own.title, 1) for own in transcripts[0].steps]
+    exploration = Exploration("scenario.yaml", outlines, given=frozenset(given), transcripts=transcripts)
     return Evaluator(exploration, list(ignore), frozenset(disabled.split()))
 
 
-def timeout_reference(objects: Objects, **details: Any) -> Trace:
-    return trace(TimeoutReference(1), step(objects, timed_out=True, **details))
+def timeout_reference(objects: Objects, **details: Any) -> Transcript:
+    return transcript(TimeoutReference(1), step(objects, timed_out=True, **details))
 
 
-def fault(objects: Objects, name: str = "kill", **details: Any) -> Trace:
+def fault(objects: Objects, name: str = "kill", **details: Any) -> Transcript:
     history = InjectedFault(name, 1, Target("create", "", "secrets", "", "default", "a"))
-    return trace(history, step(objects, Phase.FAULT, **details), has_fired=True)
+    return transcript(history, step(objects, Phase.FAULT, **details), has_fired=True)
 
 
 def edit(
     before: Objects,
-    fresh: Objects | StepTrace,
+    fresh: Objects | StepTranscript,
     after: Objects,
     undone: Objects | None = None,
     field: str = "spec.size",
     **details: Any,
-) -> Trace:
-    """Return the trace of an edit. By default, undoing it restores the objects. ``details`` are of the edit's step."""
+) -> Transcript:
+    """Return the transcript of an edit. By default, undoing it restores the objects. ``details`` are of the edit's step."""
     history = Edit(
         f"edits:Kite/a:set:{field}", 1, key_of(kite()), parse(field), f"set {field}", {"spec": "edited-value"}
     )
     steps = [step(before), step(after, Phase.EDIT, **details)]
     if "failure" not in details:
         steps.append(step(before if undone is None else undone, Phase.UNDO, deleted=details.get("deleted", ())))
-    return trace(history, *steps, fresh=[step(index=0), fresh if isinstance(fresh, StepTrace) else step(fresh)])
+    return transcript(
+        history, *steps, fresh=[step(index=0), fresh if isinstance(fresh, StepTranscript) else step(fresh)]
+    )
 
 
 def edit_verdict(before: Objects, *arguments: Any, **details: Any) -> Verdict:
@@ -157,11 +167,11 @@ def errors(verdict: Verdict) -> list[str]:
     return [own.difference.error.value for own in verdict.observations if own.difference.error]
 
 
-def explored(source: Evaluator, *traces: Trace) -> Evaluator:
-    """Add some traces to an evaluator, and their histories to its plan."""
-    histories = [own.history for own in traces if own.history.check != "reference"]
+def explored(source: Evaluator, *transcripts: Transcript) -> Evaluator:
+    """Add some transcripts to an evaluator, and their histories to its plan."""
+    histories = [own.history for own in transcripts if own.history.check != "reference"]
     source.exploration.plan = list(dict.fromkeys([*source.exploration.plan, *histories]))
-    for own in traces:
+    for own in transcripts:
         source.add(own)
     return source
 

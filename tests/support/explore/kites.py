@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from crdkit.explore.traces.trace import Exploration
+from crdkit.explore.transcripts.transcript import Exploration
 from scripts.support import ROOT
 from tests.support.explore import recordings
 

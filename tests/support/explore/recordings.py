@@ -9,7 +9,7 @@ from unittest import mock
 
 from click.testing import Result
 
-from crdkit.explore.traces.trace import Exploration
+from crdkit.explore.transcripts.transcript import Exploration
 from crdkit.explore.verdicts.evaluator import Evaluator
 from scripts.support import ROOT
 from tests.support.cli.commands import crdkit

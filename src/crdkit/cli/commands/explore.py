@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.paths import MalformedPath
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.cli import inputs, options, reporting
-from crdkit.explore.traces import CHECKS
+from crdkit.explore.transcripts import CHECKS
 
 if TYPE_CHECKING:
     from crdkit.explore.report.report import ExplorationReport

@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.checkers.comparison import compare, show
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.plans.samples import Samples
-from crdkit.explore.traces.keys import is_custom, key_of
+from crdkit.explore.transcripts.keys import is_custom, key_of
 from crdkit.simulation.objects import name_of, with_metadata
 
 OTHER_NAMESPACE: Final = "other-team"

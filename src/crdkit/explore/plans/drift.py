@@ -15,8 +15,8 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.samples.scalars import changed_text, similar
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.samples import Samples, children
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import (
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import (
     Deletion,
     ForegroundDeletion,
     LateDependency,
@@ -24,8 +24,8 @@ from crdkit.explore.traces.histories import (
     NamespaceDeletion,
     PlannedHistory,
 )
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.secrets import BINARY
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.secrets import BINARY
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import uid_of
 

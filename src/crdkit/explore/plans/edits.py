@@ -24,10 +24,10 @@ from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.samples.scalars import changed_text
 from crdkit.checkers.samples.variations import Variation, unvaried_fields, variations
 from crdkit.explore.plans.samples import Samples
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Edit
-from crdkit.explore.traces.secrets import BINARY, decoded, to_manifest
-from crdkit.explore.traces.trace import requests_in
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import Edit
+from crdkit.explore.transcripts.secrets import BINARY, decoded, to_manifest
+from crdkit.explore.transcripts.transcript import requests_in
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State
 
@@ -69,7 +69,7 @@ def plan(samples: Samples, reference: Reference, kube: KubeVersion) -> EditPlan:
     A simulated Job finishes at once. If the operator then deletes it, no edit ever meets the Job. So for such an
     operator, each edit is planned a second time, with the Jobs kept running.
     """
-    crds = {defined_kind(crd): crd for crd in reference.traces[0].crds}
+    crds = {defined_kind(crd): crd for crd in reference.transcripts[0].crds}
     objects = [obj for obj in samples.custom if group_kind(obj) in crds] + samples.dependencies()
     immutable = list(_immutable_fields(reference.states[samples.last_step]))
     groups = []
@@ -99,11 +99,11 @@ def batch_size(samples: Samples, reference: Reference) -> int:
     uses much CPU time gets smaller batches.
     """
     namespace = samples.namespace_to_copy()
-    steps = reference.traces[0].steps[1 : samples.last_step + 1]
+    steps = reference.transcripts[0].steps[1 : samples.last_step + 1]
     written = {request.target.namespace for request in requests_in(steps) if request.changed}
     if not namespace or written - {namespace}:
         return 1
-    cpu_seconds = reference.traces[0].cpu_seconds
+    cpu_seconds = reference.transcripts[0].cpu_seconds
     if cpu_seconds * _BATCH_SIZE <= _BATCH_CPU_SECONDS:
         return _BATCH_SIZE
     return max(_MIN_BATCH_SIZE, int(_BATCH_CPU_SECONDS / cpu_seconds))

@@ -15,10 +15,10 @@ from typing import Final
 
 from crdkit.apimachinery.meta.grouping import interleaved
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import FAULT_TYPES, InjectedFault
-from crdkit.explore.traces.requests import Request, Target
-from crdkit.explore.traces.trace import Trace
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import FAULT_TYPES, InjectedFault
+from crdkit.explore.transcripts.requests import Request, Target
+from crdkit.explore.transcripts.transcript import Transcript
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks
 
@@ -33,7 +33,9 @@ def plan(reference: Reference) -> list[InjectedFault]:
     That write often adds a finalizer, and its failure can keep the operator from all other writes.
     """
     writes = _writes_to_disturb(reference)
-    requests = [request for trace in reference.traces for step in trace.steps for request in step.requests]
+    requests = [
+        request for transcript in reference.transcripts for step in transcript.steps for request in step.requests
+    ]
     creates = {request.target for request in requests if request.is_create}  # An apply is a patch.
     first = next((write for write in writes if write.step), None)
     writes.sort(
@@ -59,16 +61,16 @@ def _writes_to_disturb(reference: Reference) -> list[InjectedFault]:
 
     An update that only some runs have made depends on timing, so a fault would rarely meet it.
     """
-    runs = [list(_writes(trace, reference.masks)) for trace in reference.traces]
+    runs = [list(_writes(transcript, reference.masks)) for transcript in reference.transcripts]
     counts = Counter(write for run in runs for write in run)
     reliable = [write for write, count in counts.items() if count == len(runs) or write.target.verb not in _UPDATES]
     distinct = {write for run in runs for write in _without_middles(run)}
     return [write for write in reliable if write in distinct]
 
 
-def _writes(trace: Trace, masks: Masks) -> Iterator[InjectedFault]:
+def _writes(transcript: Transcript, masks: Masks) -> Iterator[InjectedFault]:
     """Yield a fault without a type for each write that changed an object in more than a timestamp."""
-    for step in trace.steps:
+    for step in transcript.steps:
         changes = dict(step.changes)
         counts: Counter[Target] = Counter()
         for request in step.requests:

@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.samples import Samples, children
-from crdkit.explore.traces.histories import Neighbor, Renaming
+from crdkit.explore.transcripts.histories import Neighbor, Renaming
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of
 

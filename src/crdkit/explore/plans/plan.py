@@ -9,8 +9,8 @@ from crdkit.explore.plans import drift, edits, faults, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import PlannedHistory, Renaming, Upgrade, normalized_id, selects
-from crdkit.explore.traces.trace import Exploration
+from crdkit.explore.transcripts.histories import PlannedHistory, Renaming, Upgrade, normalized_id, selects
+from crdkit.explore.transcripts.transcript import Exploration
 from crdkit.explore.verdicts.reference import Reference
 
 
@@ -67,7 +67,7 @@ def _selected(planned: Sequence[PlannedHistory], only: Sequence[str]) -> list[Pl
 
 def _omissions(samples: Samples, reference: Reference, only: Sequence[str]) -> Iterator[str]:
     """Yield each thing that this scenario does not allow to be checked, with the reason, for the report."""
-    if not any(step.has_writes for step in reference.traces[0].steps[1:]):
+    if not any(step.has_writes for step in reference.transcripts[0].steps[1:]):
         yield "The operator's results, since it writes only Events, which are not compared"
     if not reference.has_children:
         yield "Children, since the operator creates none. If it should, read its status and Events in the reference"

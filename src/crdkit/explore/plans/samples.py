@@ -11,9 +11,9 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.identity import ObjectKey, group_kind, needs_operator, object_key
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Scenario
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import requests_in
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import requests_in
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_metadata
 
@@ -70,7 +70,7 @@ class Samples:
         once the samples exist.
         """
         strings = {value for obj in self.custom for _, value in paths.scalars(obj.get("spec"))}
-        start, *steps = self._reference.traces[0].steps[: self.last_step + 1]
+        start, *steps = self._reference.transcripts[0].steps[: self.last_step + 1]
         read = {request.key for request in requests_in(steps) if request.target.verb == "get"}
         read -= {request.key for request in start.requests}
         needed = set(map(key_of, self._applied))
@@ -105,7 +105,7 @@ class Samples:
         if not all(self.stored_key(obj).namespace for obj in self.custom):
             return ""
         kinds = set(map(group_kind, self.custom))
-        for request in requests_in(self._reference.traces[0].steps[: self.last_step + 1]):
+        for request in requests_in(self._reference.transcripts[0].steps[: self.last_step + 1]):
             if request.target.verb == "watch" and request.target.namespace and request.key.group_kind in kinds:
                 return ""
         return namespaces.pop()
@@ -116,7 +116,7 @@ def children(reference: Reference, step: int) -> list[ObjectKey]:
 
     The first object of each kind comes first, then the second of each, so that a short exploration covers every kind.
     """
-    created = sorted(reference.states[step].created_by(reference.traces[0].steps[1 : step + 1]))
+    created = sorted(reference.states[step].created_by(reference.transcripts[0].steps[1 : step + 1]))
     by_kind = grouped(created, lambda key: key.group_kind).values()
     return list(interleaved(by_kind))
 

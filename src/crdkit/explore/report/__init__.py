@@ -2,7 +2,8 @@
 
 The input is an `Evaluator`, which has the confirmed *observations* of each history: its differences from a fresh
 install. `report` builds what all formats share. It drops the observations that the user's `baseline` accepts, and has
-`groups` gather the rest into findings. `titles` words each finding, and `evidence` picks what the operator has said about it.
+`groups` gather the rest into findings. `titles` words each finding, and `evidence` picks what the operator has said
+about it.
 
 `text` and `structured` write the terminal's text and JSON. `sections` writes the server's trace of each finding.
 

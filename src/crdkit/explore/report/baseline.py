@@ -14,8 +14,8 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers.report.baseline import Baseline, Entry, identity_of
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
-from crdkit.explore.traces.histories import selects
-from crdkit.explore.traces.trace import Exploration
+from crdkit.explore.transcripts.histories import selects
+from crdkit.explore.transcripts.transcript import Exploration
 from crdkit.explore.verdicts.differences import FROM_LOG, DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result
 from crdkit.explore.verdicts.verdict import Observation
@@ -89,7 +89,7 @@ class Accepted:
         """Return whether the baseline has an entry for an observation, and note that entry as found."""
         finding = entry_of(observation, self._exploration)
         entry = self._baseline.entry_for(finding)
-        if entry is None and observation.trace.history.check != "reference":
+        if entry is None and observation.transcript.history.check != "reference":
             # The baseline may have this finding for the references, while today's references have missed it by chance.
             entry = self._of_references.get(_symptom(identity_of(finding)))
         if entry:

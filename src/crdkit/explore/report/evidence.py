@@ -7,16 +7,16 @@ from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.explore.traces.keys import describe, is_custom, key_of
-from crdkit.explore.traces.output import describe_line, logged_errors, summarize
-from crdkit.explore.traces.trace import StepTrace, Trace
+from crdkit.explore.transcripts.keys import describe, is_custom, key_of
+from crdkit.explore.transcripts.output import describe_line, logged_errors, summarize
+from crdkit.explore.transcripts.transcript import StepTranscript, Transcript
 from crdkit.explore.verdicts.verdict import Observation
 
 _LAST_LINES: Final = 2
 """How many lines of the log, and how many Events, a finding quotes. The trace has all."""
 
 
-def conditions(step: StepTrace) -> Iterator[str]:
+def conditions(step: StepTranscript) -> Iterator[str]:
     """Describe each condition that the custom resources have at the end of a step.
 
     A phase, or a sentence elsewhere in a status, counts too, since many operators have no conditions.
@@ -32,13 +32,15 @@ def conditions(step: StepTrace) -> Iterator[str]:
                 yield summarize(f"{name}: {paths.format_path(path)}: {value}")
 
 
-def statements(observation: Observation, references: Sequence[Trace]) -> list[str]:
+def statements(observation: Observation, references: Sequence[Transcript]) -> list[str]:
     """Return the conditions, the last logged errors and the last warning Events of an observation's step.
 
     Those that the references have too are left out. If the step has failed, its last lines of output are added.
     """
     step = observation.own_step
-    usual = [] if observation.is_in_fresh_install else [other for trace in references for other in trace.steps]
+    usual = (
+        [] if observation.is_in_fresh_install else [other for transcript in references for other in transcript.steps]
+    )
     usual_conditions = {text for other in usual for text in conditions(other)}
     usual_events = {event.text for other in usual for event in other.events}
     usual_errors = logged_errors(line for other in usual for line in other.output)

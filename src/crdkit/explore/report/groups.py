@@ -11,9 +11,9 @@ from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.explore.traces.histories import Edit, History, Renaming
-from crdkit.explore.traces.output import logged_errors
-from crdkit.explore.traces.trace import Phase, StepTrace
+from crdkit.explore.transcripts.histories import Edit, History, Renaming
+from crdkit.explore.transcripts.output import logged_errors
+from crdkit.explore.transcripts.transcript import Phase, StepTranscript
 from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, OF_OBJECTS, Difference, DifferenceRule, Error
 from crdkit.explore.verdicts.verdict import Observation
 
@@ -33,7 +33,7 @@ class Occurrence(NamedTuple):
     @property
     def history(self) -> History:
         """The history that was tried."""
-        return self.lead.trace.history
+        return self.lead.transcript.history
 
     @property
     def differences(self) -> list[Difference]:
@@ -65,7 +65,7 @@ def group(by_history: Iterable[Sequence[Observation]]) -> list[list[Occurrence]]
 
 def is_unapplied_edit(observation: Observation) -> bool:
     """Return whether a warning follows an edit, or its undoing, for which the operator has changed no other object."""
-    history = observation.trace.history
+    history = observation.transcript.history
     step = observation.step
     if not isinstance(history, Edit) or step.phase is Phase.SCENARIO or observation.difference.rule not in OF_OBJECTS:
         return False
@@ -80,18 +80,18 @@ def is_of_failed_guess(observation: Observation) -> bool:
     For example, ``secretName: edited`` names no Secret. The fresh install then logs a new error or creates
     nothing, and is a poor standard of comparison.
     """
-    trace = observation.trace
+    transcript = observation.transcript
     is_comparison = not observation.difference.error and observation.difference.rule is not DifferenceRule.PANIC
-    is_guess = isinstance(trace.history, Edit) and trace.history.is_guess
+    is_guess = isinstance(transcript.history, Edit) and transcript.history.is_guess
     if not (is_guess and is_comparison and observation.step.phase is Phase.EDIT) or observation.is_in_fresh_create:
         return False
-    fresh = trace.fresh[-1]
-    original = trace.steps[fresh.index]
+    fresh = transcript.fresh[-1]
+    original = transcript.steps[fresh.index]
     has_new_error = not logged_errors(fresh.output).keys() <= logged_errors(original.output).keys()
     return has_new_error or (_has_created(original) and not _has_created(fresh))
 
 
-def _has_created(step: StepTrace) -> bool:
+def _has_created(step: StepTranscript) -> bool:
     return any(request.is_create for request in step.requests)
 
 
@@ -121,7 +121,7 @@ def _simplicity(occurrence: Occurrence) -> tuple[bool, bool, bool, int, bool]:
         not lead.is_in_fresh_install,
         not is_plain,
         _BY_SIMPLICITY.index(occurrence.history.check),
-        not lead.trace.recordings,
+        not lead.transcript.recordings,
     )
 
 
@@ -140,8 +140,8 @@ def _key(occurrence: Occurrence) -> object:
         return difference.error, difference.rule
     if difference.error is Error.CRASH:
         # Without a stack trace, only histories with the same topic, such as edits of one field, share a cause.
-        traces = [other.signature for other in occurrence.differences if other.rule in FROM_LOG]
-        return difference.rule, traces[-1] if traces else occurrence.history.topic
+        transcripts = [other.signature for other in occurrence.differences if other.rule in FROM_LOG]
+        return difference.rule, transcripts[-1] if transcripts else occurrence.history.topic
     if difference.error or difference.rule in FROM_LOG:
         return difference.symptom
     check = occurrence.history.check

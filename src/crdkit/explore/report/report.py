@@ -16,9 +16,9 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.explore.report import baseline, evidence, groups, sections
 from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.titles import title_of
-from crdkit.explore.traces.histories import selects
-from crdkit.explore.traces.ignore import entry_for
-from crdkit.explore.traces.keys import describe
+from crdkit.explore.transcripts.histories import selects
+from crdkit.explore.transcripts.ignore import entry_for
+from crdkit.explore.transcripts.keys import describe
 from crdkit.explore.verdicts.differences import Difference, Error
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -264,7 +264,7 @@ class ExplorationReport:
             title=title_of([occurrence.lead for occurrence in occurrences], self.results),
             occurrences=occurrences,
             runs=next(result.sightings(lead) for result in self.results if lead in result.confirmed),
-            statements=evidence.statements(lead, self.reference.traces),
+            statements=evidence.statements(lead, self.reference.transcripts),
             replay=self._replay(occurrences[0]),
         )
 
@@ -274,7 +274,7 @@ def _describe_interference(observation: Observation) -> str:
         "Edits have other results together, in copies of the namespace, than alone. Custom resources may affect each "
         "other, as when the operator lists objects in all namespaces. The result may also depend on timing or on the "
         "namespace's name. crdkit has gone on with one edit per run. "
-        f"{observation.trace.history.id} had this only in the shared run: {observation.difference}"
+        f"{observation.transcript.history.id} had this only in the shared run: {observation.difference}"
     )
 
 

@@ -14,18 +14,18 @@ from crdkit.apiserver.observability.trace_format import LineEncoder, encode_line
 from crdkit.apiserver.trace.entries import Subject, Wait
 from crdkit.apiserver.trace.secrets import SecretValues
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Edit
-from crdkit.explore.traces.trace import Recording, StepTrace, Trace, requests_in
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import Edit
+from crdkit.explore.transcripts.transcript import Recording, StepTranscript, Transcript, requests_in
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import Observation
 
 
 def of_finding(lead: Observation, label: str, title: str, reference: Reference) -> Iterator[bytes]:
     """Yield the section of a finding, with its ``label`` as the title. An edit also has one for its other run."""
-    trace = lead.trace
-    recordings = trace.recordings[::-1] if lead.is_in_fresh_create else trace.recordings
-    subject = _subject([lead.difference.key], lead.own_step, [trace, *reference.traces])
+    transcript = lead.transcript
+    recordings = transcript.recordings[::-1] if lead.is_in_fresh_create else transcript.recordings
+    subject = _subject([lead.difference.key], lead.own_step, [transcript, *reference.transcripts])
     for recording in recordings[:1]:
         yield from _lines(recording, label, title, _wait(subject, recording, lead.own_step))
     for recording in recordings[1:]:
@@ -34,26 +34,26 @@ def of_finding(lead: Observation, label: str, title: str, reference: Reference) 
 
 def of_reference(reference: Reference) -> list[bytes]:
     """Return the section of a reference run. That of a broken one waits in the step with the first problem."""
-    trace = reference.shown_trace
-    if not trace.recordings:
+    transcript = reference.shown_transcript
+    if not transcript.recordings:
         return []
-    recording = trace.recordings[0]
+    recording = transcript.recordings[0]
     if not reference.is_broken:
         return _lines(recording, "Reference")
-    step = trace.steps[min(reference.problems[0].step, len(trace.steps) - 1)]
-    wait = _wait(_subject([], step, [trace]), recording, step)
+    step = transcript.steps[min(reference.problems[0].step, len(transcript.steps) - 1)]
+    wait = _wait(_subject([], step, [transcript]), recording, step)
     return _lines(recording, "Reference", "The fresh install does not work", wait)
 
 
-def _subject(preferred: Sequence[ObjectKey | None], step: StepTrace, traces: Sequence[Trace]) -> Subject:
+def _subject(preferred: Sequence[ObjectKey | None], step: StepTranscript, transcripts: Sequence[Transcript]) -> Subject:
     """Return the first of the ``preferred`` objects, or else the edited sample, or else any custom resource.
 
     An object qualifies if the operator has sent a request for its kind, which gives the name of the resource.
     """
-    requests = requests_in(past for trace in traces for past in trace.steps)
+    requests = requests_in(past for transcript in transcripts for past in transcript.steps)
     resources = {request.key.group_kind: request.target.resource for request in requests}
     existing = list(map(keys.key_of, (*step.snapshot.objects, *step.snapshot.deleted)))
-    history = traces[0].history
+    history = transcripts[0].history
     sample = history.sample if isinstance(history, Edit) else None
     for key in filter(None, (*preferred, sample, *filter(keys.is_custom, existing))):
         if key.group_kind in resources:
@@ -62,7 +62,7 @@ def _subject(preferred: Sequence[ObjectKey | None], step: StepTrace, traces: Seq
     return Subject("", "", "")
 
 
-def _wait(subject: Subject, recording: Recording, step: StepTrace) -> Wait:
+def _wait(subject: Subject, recording: Recording, step: StepTranscript) -> Wait:
     wait = Wait(subject, f"after {step.title}", recording.start_time + step.began, has_failed=True)
     wait.time = recording.start_time + step.ended
     return wait

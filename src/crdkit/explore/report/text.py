@@ -17,10 +17,10 @@ from crdkit.explore.report import evidence, groups, sections
 from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGroup
 from crdkit.explore.report.titles import input_of, title_of
-from crdkit.explore.traces import CHECKS
-from crdkit.explore.traces.fields import TIME, sorted_fields, without_times
-from crdkit.explore.traces.keys import JOB, describe, is_custom, key_of
-from crdkit.explore.traces.output import describe_line, logged_errors, summarize
+from crdkit.explore.transcripts import CHECKS
+from crdkit.explore.transcripts.fields import TIME, sorted_fields, without_times
+from crdkit.explore.transcripts.keys import JOB, describe, is_custom, key_of
+from crdkit.explore.transcripts.output import describe_line, logged_errors, summarize
 from crdkit.explore.verdicts.differences import DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -43,10 +43,10 @@ _NOTHING_TO_TRY: Final = {
 
 def describe_reference(reference: Reference) -> str:
     """Return what changed in each step of the references, and what varies between them."""
-    trace = reference.traces[0]
+    transcript = reference.transcripts[0]
     lines = ["Reference runs:"]
-    before = {key_of(obj) for obj in trace.steps[-1].snapshot.originals}
-    for step, state in zip(trace.steps, reference.states, strict=False):
+    before = {key_of(obj) for obj in transcript.steps[-1].snapshot.originals}
+    for step, state in zip(transcript.steps, reference.states, strict=False):
         writes = counted(sum(request.changed for request in step.requests), "write")
         lines.append(f"  {step.title[0].upper()}{step.title[1:]}: {writes} by the operator")
         deleted = {key for key in before - state.keys if key in state.deletions}
@@ -63,24 +63,24 @@ def describe_reference(reference: Reference) -> str:
         before = (before - deleted) | state.keys
     for key, fields in _varying_fields(reference).items():
         lines.append(f"  Varies between runs: {key}: {abbreviate(fields, _SHOWN_FIELDS)}")
-    lines.append(f"  Not compared: {', '.join(['Events', 'the order of most lists', *_described(trace.locks)])}")
+    lines.append(f"  Not compared: {', '.join(['Events', 'the order of most lists', *_described(transcript.locks)])}")
     if transient := reference.transient_keys():
         lines.append(f"  Not compared, since they are gone when their step ends: {abbreviate(_described(transient))}")
         if any(key.group_kind == JOB for key in transient):
             lines.append(
                 "    Edits do reach the Jobs that the samples start: each is tried again with those kept running."
             )
-    errors = logged_errors(line for step in trace.steps for line in step.output).values()
+    errors = logged_errors(line for step in transcript.steps for line in step.output).values()
     if errors:
         total = counted(sum(map(len, errors)), "error")
         lines.append(f"  The operator logged {total}. The most frequent: {describe_line(max(errors, key=len)[-1])}")
-    lines += [f"  Not simulated: {gap}" for gap in trace.gaps]
+    lines += [f"  Not simulated: {gap}" for gap in transcript.gaps]
     return _joined(lines)
 
 
 def _varying_fields(reference: Reference) -> dict[str, list[str]]:
     """Return the fields that vary between the references, apart from times, by object."""
-    now = reference.traces[0].start_time
+    now = reference.transcripts[0].start_time
     fields: dict[str, list[str]] = {}
     for key, path in sorted_fields(reference.masks.values.keys() | reference.masks.subtrees):
         values = [state.value(key, path) or "" for state in reference.states]
@@ -91,7 +91,7 @@ def _varying_fields(reference: Reference) -> dict[str, list[str]]:
 
 def describe_problems(reference: Reference) -> str:
     """Return all reasons why the references are no working fresh install, with what the server and the operator say."""
-    output = [line for step in reference.shown_trace.steps for line in step.output]
+    output = [line for step in reference.shown_transcript.steps for line in step.output]
     errors = [describe_line(lines[-1]) for lines in logged_errors(output).values()][:_SHOWN]
     last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN:]
     seen = trace_summary.summarize(reading.parse(sections.of_reference(reference)))
@@ -113,7 +113,7 @@ def notices(results: Sequence[Result], announced: set[object]) -> Iterator[str]:
         leads = [occurrence.lead for occurrence in occurrences]
         identities = {lead.identity for lead in leads}
         if announced.isdisjoint(identities):
-            detail = leads[0].difference if leads[0].is_in_fresh_install else leads[0].trace.history
+            detail = leads[0].difference if leads[0].is_in_fresh_install else leads[0].transcript.history
             yield _joined([f"Found an error: {title_of(leads, results)}.", f"  {detail}"])
         announced |= identities
 

@@ -7,8 +7,8 @@ from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.explore.report.groups import is_of_failed_guess, is_unapplied_edit
-from crdkit.explore.traces import histories, keys
-from crdkit.explore.traces.trace import Phase
+from crdkit.explore.transcripts import histories, keys
+from crdkit.explore.transcripts.transcript import Phase
 from crdkit.explore.verdicts.differences import DifferenceRule, Error
 from crdkit.explore.verdicts.evaluator import Result
 from crdkit.explore.verdicts.verdict import Observation
@@ -95,7 +95,7 @@ def _occasion(observation: Observation, results: Sequence[Result]) -> str:
     """Return the beginning of a title, in which ``{inputs}`` stands for the edited fields or the sorts of name."""
     if observation.is_in_fresh_install:
         return "In a fresh install"
-    match observation.trace.history:
+    match observation.transcript.history:
         case histories.Edit() if observation.step.phase is Phase.UNDO:
             return "After an edit of {inputs} is undone"
         case histories.Edit() if observation.is_in_fresh_create:
@@ -123,7 +123,7 @@ def _is_due_to_name(observation: Observation, history: histories.Renaming, resul
 
 def input_of(observation: Observation) -> str:
     """Return what a history has varied: the edited field or object, what is unusual about a name, or else ""."""
-    history = observation.trace.history
+    history = observation.transcript.history
     if isinstance(history, histories.Edit):
         return format_path(history.path) if keys.is_custom(history.sample) else keys.describe(history.sample)
     return history.description if isinstance(history, histories.Renaming) else ""
@@ -134,7 +134,7 @@ def _outcome(observation: Observation) -> str:
     difference = observation.difference
     if difference.rule is DifferenceRule.EXTRA and difference.key and keys.is_pattern(difference.key):
         return "there are more of {subject} than in a fresh install"
-    if difference.rule is DifferenceRule.MISSING and isinstance(observation.trace.history, histories.Renaming):
+    if difference.rule is DifferenceRule.MISSING and isinstance(observation.transcript.history, histories.Renaming):
         return "{subject} has no counterpart"
     if difference.error is Error.DELETED_DATA:
         return "{subject} is deleted with its data"

@@ -1,4 +1,4 @@
-"""`Attempt`, which builds the trace of a history, and the wait for the end of its steps."""
+"""`Attempt`, which builds the transcript of a history, and the wait for the end of its steps."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from crdkit.explore.runs.operator import Crashed
 from crdkit.explore.runs.recorder import Recorder
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import History
-from crdkit.explore.traces.trace import Failure, Phase, Trace
+from crdkit.explore.transcripts.histories import History
+from crdkit.explore.transcripts.transcript import Failure, Phase, Transcript
 from crdkit.testing import Rejected
 
 _PAUSE_SECONDS: Final = 0.5
 """The pause between two questions to the supervisor while a step waits."""
 _FIRST_UPDATE_SECONDS: Final = 2.0
-"""The first interval at which a trace is sent again although no object has changed.
+"""The first interval at which a transcript is sent again although no object has changed.
 
-The interval doubles up to `_MAX_UPDATE_SECONDS`, since the main process evaluates each trace that it gets.
+The interval doubles up to `_MAX_UPDATE_SECONDS`, since the main process evaluates each transcript that it gets.
 """
 _MAX_UPDATE_SECONDS: Final = 16.0
 _RETRY_SECONDS: Final = 15.0
@@ -30,17 +30,17 @@ _WEBHOOK_FAILURES: Final = ("failed calling webhook", "conversion webhook for", 
 
 
 class Supervisor(Protocol):
-    """Decides when a step may end, and receives the traces."""
+    """Decides when a step may end, and receives the transcripts."""
 
-    def ask(self, traces: Sequence[Trace]) -> Collection[str]:
-        """Send some unfinished traces. Return the IDs of the histories, sent now or earlier, whose step may end."""
+    def ask(self, transcripts: Sequence[Transcript]) -> Collection[str]:
+        """Send unfinished transcripts. Return the IDs of the histories, sent now or earlier, whose step may end."""
 
     def deliver(self, attempt: Attempt, error: str = "") -> None:
-        """Send the trace of a finished attempt. An ``error`` says why it has not tested its history."""
+        """Send the transcript of a finished attempt. An ``error`` says why it has not tested its history."""
 
 
 class StepFailed(Exception):
-    """A step could not be completed, which ends the attempt. The trace has the reason."""
+    """A step could not be completed, which ends the attempt. The transcript has the reason."""
 
 
 class Attempt:
@@ -56,10 +56,10 @@ class Attempt:
         self._next_update = 0.0
         self._update_seconds = _FIRST_UPDATE_SECONDS
 
-    def trace(self) -> Trace:
-        """Return the trace as of the last `capture`."""
+    def transcript(self) -> Transcript:
+        """Return the transcript as of the last `capture`."""
         run = self.recorder.run
-        return Trace(
+        return Transcript(
             history=self.history,
             steps=list(self.recorder.steps),
             start_time=run.journal.start_time,
@@ -70,25 +70,25 @@ class Attempt:
             secrets=frozenset().union(*(other.cluster.monitor.secret_values() for other in self._runs)),
         )
 
-    def finished_trace(self, *, is_replay: bool) -> Trace:
-        """Return the trace, with the server's own if a finding could refer to this attempt.
+    def finished_transcript(self, *, is_replay: bool) -> Transcript:
+        """Return the transcript, with the server's trace if a finding could refer to this attempt.
 
         A finding needs a reference or a replay, or else a run that has failed or has waited in vain.
         """
-        trace = self.trace()
-        has_lasted = any(step.failure or step.timed_out for step in (*trace.steps, *trace.fresh))
-        if not trace.is_copy and (is_replay or has_lasted or self.history.check == "reference"):
-            trace.recordings = [run.recording() for run in self._runs]
-        return trace
+        transcript = self.transcript()
+        has_lasted = any(step.failure or step.timed_out for step in (*transcript.steps, *transcript.fresh))
+        if not transcript.is_copy and (is_replay or has_lasted or self.history.check == "reference"):
+            transcript.recordings = [run.recording() for run in self._runs]
+        return transcript
 
     def capture(self) -> None:
-        """Bring the trace up to date."""
+        """Bring the transcript up to date."""
         self.recorder.capture()
         if self.fresh:
             self.fresh.capture()
 
     def update(self) -> bool:
-        """Capture the trace if that is due, and return whether it was.
+        """Capture the transcript if that is due, and return whether it was.
 
         A capture is due when objects have changed, and at the deadline. Otherwise it is due at growing intervals, since
         errors can recur without a change. The first call in a step sets the deadline.
@@ -122,7 +122,7 @@ def wait_for_any(
                 run.settle(quiet)
         now = time.monotonic()
         updated = [attempt for attempt in attempts if attempt.update()]
-        may_end = supervisor.ask([attempt.trace() for attempt in updated])
+        may_end = supervisor.ask([attempt.transcript() for attempt in updated])
         ended = []
         for attempt in attempts:
             if attempt.history.id in may_end:

@@ -18,7 +18,7 @@ from crdkit.explore.runs.installation import Installation
 from crdkit.explore.runs.journal import Journal
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
-from crdkit.explore.traces.ignore import Ignore
+from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.options.syntax import parse_commands, parse_routes
 from crdkit.simulation.programs.options import resolve_routes
 from crdkit.simulation.supervision.environment import isolated_environment

@@ -24,12 +24,12 @@ from crdkit.explore.runs.operator import Crashed
 from crdkit.explore.runs.recorder import Recorder
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.fields import json_patch
-from crdkit.explore.traces.histories import Edit
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX, is_pattern
-from crdkit.explore.traces.output import is_panic, is_webhook_failure
-from crdkit.explore.traces.trace import Line, Phase
+from crdkit.explore.transcripts.fields import json_patch
+from crdkit.explore.transcripts.histories import Edit
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX, is_pattern
+from crdkit.explore.transcripts.output import is_panic, is_webhook_failure
+from crdkit.explore.transcripts.transcript import Line, Phase
 from crdkit.simulation.objects import with_metadata
 from crdkit.testing import Rejected
 
@@ -161,10 +161,10 @@ class EditBatch:
         """When each operator was ready, in seconds since the start of its run."""
 
     def perform(self, usual_origins: Collection[str]) -> None:
-        """Try the edits, and deliver the trace of each. Raises `ExploreError` if a failure belongs to no one edit.
+        """Try the edits, and deliver the transcript of each. Raises `ExploreError` if a failure belongs to no one edit.
 
         ``usual_origins`` are the functions that raise exceptions in the references too. Their exceptions need not be
-        attributed to an edit. A crash is in the trace of each unfinished edit.
+        attributed to an edit. A crash is in the transcript of each unfinished edit.
         """
         try:
             self._create_fresh()
@@ -246,8 +246,8 @@ class EditBatch:
     def _check_separation(self, usual_origins: Collection[str]) -> None:
         """Raise `ExploreError` if the operator has written or failed outside the copies of the samples.
 
-        Each trace has only the requests and lines about its own namespace. So a write to a cluster-scoped object, even
-        a rejected one, or a panic that names no copy, would be in no trace, and every edit would pass.
+        Each transcript has only the requests and lines about its own namespace. So a write to a cluster-scoped object,
+        even a rejected one, or a panic that names no copy, would be in no transcript, and every edit would pass.
         """
         if not self._is_shared:
             return
@@ -264,7 +264,7 @@ class EditBatch:
                 raise ExploreError("in a run with other edits, the operator has written or failed outside their copies")
 
     def _fail(self, attempt: _EditAttempt, recorder: Recorder, error: Exception) -> None:
-        """Record the error that has ended a step, and deliver the attempt's trace."""
+        """Record the error that has ended a step, and deliver the attempt's transcript."""
         failure = failure_of(error)
         if failure.code >= 500:
             recorder.run.poll(_LOG_DELAY_SECONDS)

@@ -1,4 +1,4 @@
-"""Performs the histories of the type `ExternalChange`, each of which `traces.histories` describes.
+"""Performs the histories of the type `ExternalChange`, each of which `transcripts.histories` describes.
 
 A step with the phase ``PREPARATION`` only sets the stage, and its objects are not compared. Each function raises
 `StepFailed` if it ends early.
@@ -14,11 +14,11 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
-from crdkit.explore.traces import histories
-from crdkit.explore.traces.fields import json_patch
-from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.secrets import to_manifest
-from crdkit.explore.traces.trace import Phase
+from crdkit.explore.transcripts import histories
+from crdkit.explore.transcripts.fields import json_patch
+from crdkit.explore.transcripts.keys import describe, key_of
+from crdkit.explore.transcripts.secrets import to_manifest
+from crdkit.explore.transcripts.transcript import Phase
 from crdkit.testing import Rejected
 
 _FINALIZER: Final = "example.com/hold"

@@ -13,8 +13,8 @@ from crdkit.apiserver.test_hooks.faults import Fault
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
-from crdkit.explore.traces.histories import InjectedFault
-from crdkit.explore.traces.trace import Phase
+from crdkit.explore.transcripts.histories import InjectedFault
+from crdkit.explore.transcripts.transcript import Phase
 
 _REWIND_LAG_SECONDS: Final = 3.0
 """For how long a rewound operator has only the outdated list. It must start its controllers within that time."""

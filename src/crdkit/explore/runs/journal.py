@@ -18,15 +18,15 @@ from crdkit.apiserver.run import ADMIN
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS, target_of
 from crdkit.apiserver.trace.entries import RequestEntry
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import IDENTIFIER, changed_paths, flatten, without_bookkeeping, without_times
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.output import is_panic, last_lines, panic_origin
-from crdkit.explore.traces.requests import Request, Target
-from crdkit.explore.traces.secrets import decoded
-from crdkit.explore.traces.stack_traces import logged_exceptions
-from crdkit.explore.traces.trace import OUTDATED, Change, Line, Snapshot, WarningEvent
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.fields import IDENTIFIER, changed_paths, flatten, without_bookkeeping, without_times
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.output import is_panic, last_lines, panic_origin
+from crdkit.explore.transcripts.requests import Request, Target
+from crdkit.explore.transcripts.secrets import decoded
+from crdkit.explore.transcripts.stack_traces import logged_exceptions
+from crdkit.explore.transcripts.transcript import OUTDATED, Change, Line, Snapshot, WarningEvent
 from crdkit.simulation.objects import digest, is_ready
 from crdkit.simulation.programs.containers.output import plain_text
 from crdkit.testing import Rejected
@@ -281,7 +281,7 @@ class Journal:
 def _reduced(obj: JsonObject) -> JsonObject:
     """Return an object without managedFields, a Secret decoded, and a CRD with a hash in place of each schema.
 
-    This keeps traces small. A Secret is decoded so that its values can be compared word by word.
+    This keeps transcripts small. A Secret is decoded so that its values can be compared word by word.
     """
     obj["metadata"].pop("managedFields", None)
     if key_of(obj).group_kind == keys.CRD:

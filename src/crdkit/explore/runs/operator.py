@@ -10,8 +10,8 @@ from crdkit.apiserver.test_hooks.faults import Fault
 from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Request, Target
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.requests import Request, Target
 from crdkit.simulation.supervision.runtime import KILLED
 
 _START_SECONDS: Final = 120.0

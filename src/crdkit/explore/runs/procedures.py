@@ -15,10 +15,10 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.run import Run
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Deletion, ReferenceRun, Upgrade
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Phase, Trace
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import Deletion, ReferenceRun, Upgrade
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import Phase, Transcript
 from crdkit.simulation.recorder import MissingRule
 from crdkit.testing import Rejected
 
@@ -37,7 +37,7 @@ To delete a CRD or a Namespace would also delete the samples in it, and the oper
 
 
 class ReferenceAttempt(SoleAttempt):
-    """An attempt at a reference run. Its trace has three things that other traces lack.
+    """An attempt at a reference run. Its transcript has three things that other transcripts lack.
 
     - The *gaps*: what the operator relies on but crdkit does not simulate, such as a command that it runs in a pod.
     - The CRDs of the samples, from which the edits are planned.
@@ -48,7 +48,7 @@ class ReferenceAttempt(SoleAttempt):
     cpu_seconds = 0.0
 
     @override
-    def trace(self) -> Trace:
+    def transcript(self) -> Transcript:
         simulation = self.run.server.simulation
         gaps = simulation.gaps()
         # The setup warnings name each rule that has matched no pod. With a previous release, some rules are for its
@@ -57,7 +57,7 @@ class ReferenceAttempt(SoleAttempt):
         if not self.run.setup.previous:
             gaps += simulation.setup_warnings()
         return replace(
-            super().trace(),
+            super().transcript(),
             gaps=list(map(str, gaps)),
             missing_rules=[str(gap) for gap in gaps if isinstance(gap, MissingRule)],
             crds=list(self.crds),
@@ -83,7 +83,7 @@ def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:
             cpu_at_start = run.operator.programs.usage().seconds
             with attempt.recording_failure():
                 run.poll(history.number * timing.stagger)
-        if attempt.trace().has_failed and not step.applied:
+        if attempt.transcript().has_failed and not step.applied:
             return
         try:
             attempt.perform(index)

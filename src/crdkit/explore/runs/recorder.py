@@ -1,8 +1,8 @@
-"""Cuts the journal of a run into the steps of a trace.
+"""Cuts the journal of a run into the steps of a transcript.
 
 If several edits share a run, each has a copy of the samples in its own namespace, and its own recorder. That recorder
 keeps only what concerns its namespace. It also *moves* what it keeps: it replaces the name of the namespace by that of
-the original, so that the trace can be compared with the reference.
+the original, so that the transcript can be compared with the reference.
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ from typing import Any, Final, TypeVar, cast
 from crdkit.apimachinery.gocompat import json
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import Condition
-from crdkit.explore.traces.output import last_lines
-from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace
+from crdkit.explore.transcripts.output import last_lines
+from crdkit.explore.transcripts.requests import Request
+from crdkit.explore.transcripts.transcript import Failure, Phase, Snapshot, StepTranscript
 
 T = TypeVar("T")
 
 _MAX_LINES: Final = 2000
-"""How many of a step's last lines of output a trace keeps. It only bounds the size of a trace."""
+"""How many of a step's last lines of output a transcript keeps. It only bounds the size of a transcript."""
 _MAX_REQUESTS: Final = 5000
-"""How many requests of a step a trace keeps. Beyond that, the requests in the middle are dropped."""
+"""How many requests of a step a transcript keeps. Beyond that, the requests in the middle are dropped."""
 
 
 class Recorder:
@@ -33,14 +33,14 @@ class Recorder:
     def __init__(self, run: Run, namespace: str = "") -> None:
         self.run = run
         self.namespace = namespace
-        self.steps: list[StepTrace] = []
+        self.steps: list[StepTranscript] = []
         """The steps so far. The last one is as of the last call of `capture`."""
         self._conditions: Sequence[Condition] = ()
 
     def begin(self, title: str, phase: Phase, index: int, conditions: Sequence[Condition] = ()) -> None:
         """Begin a step, which takes over where the previous one was last captured."""
         began = self.steps[-1].ended if self.steps else 0
-        self.steps.append(StepTrace(title, phase, index, began=began, ended=began))
+        self.steps.append(StepTranscript(title, phase, index, began=began, ended=began))
         self._conditions = conditions
         if self.namespace:
             self._conditions = [condition._replace(namespace=self.namespace) for condition in conditions]
@@ -101,14 +101,14 @@ class Recorder:
         return seconds > self.steps[-1].began and self.namespace in ("", namespace)
 
     def _moved(self, value: T) -> T:
-        """Return a part of a trace with the name of the original namespace in place of the name of the copy."""
+        """Return a part of a transcript with the name of the original namespace in place of the name of the copy."""
         if not self.namespace:
             return value
         return cast("T", _replaced(value, self.namespace, self.run.journal.aliases[self.namespace]))
 
 
 def _replaced(value: Any, old: str, new: str) -> Any:
-    """Return a part of a trace with one text in place of another, in all its strings."""
+    """Return a part of a transcript with one text in place of another, in all its strings."""
     if isinstance(value, str):
         return value.replace(old, new)
     if isinstance(value, dict):

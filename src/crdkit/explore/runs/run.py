@@ -14,7 +14,7 @@ from crdkit.explore.runs.journal import Activity
 from crdkit.explore.runs.operator import Operator
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
-from crdkit.explore.traces.trace import Recording
+from crdkit.explore.transcripts.transcript import Recording
 from crdkit.simulation.supervision.command import Command
 
 _STEP_SECONDS: Final = 60.0

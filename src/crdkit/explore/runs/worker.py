@@ -20,7 +20,7 @@ from crdkit.explore.runs.edits import EditBatch
 from crdkit.explore.runs.run import Run
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
-from crdkit.explore.traces.histories import (
+from crdkit.explore.transcripts.histories import (
     Deletion,
     Edit,
     History,
@@ -29,7 +29,7 @@ from crdkit.explore.traces.histories import (
     TimeoutReference,
     Upgrade,
 )
-from crdkit.explore.traces.trace import Trace
+from crdkit.explore.transcripts.transcript import Transcript
 from crdkit.simulation.simulation import StillBusy
 from crdkit.testing import Rejected
 
@@ -46,19 +46,19 @@ class Job(NamedTuple):
 class Question(NamedTuple):
     """Asks which histories of the job may end their current step. The response is a set of IDs."""
 
-    traces: Sequence[Trace]
-    """The traces that have changed since the last question."""
+    transcripts: Sequence[Transcript]
+    """The transcripts that have changed since the last question."""
 
 
 class JobEnded(NamedTuple):
-    """Says that a worker is free again, and what has become of the histories without a trace."""
+    """Says that a worker is free again, and what has become of the histories without a transcript."""
 
     error: str = ""
-    """Why the histories without a trace could not be tried."""
+    """Why the histories without a transcript could not be tried."""
     is_internal_error: bool = False
 
 
-Message = Question | Trace | JobEnded
+Message = Question | Transcript | JobEnded
 
 
 def main(connection: Connection, setup: Setup, environment: dict[str, str], directory: str) -> None:
@@ -88,18 +88,18 @@ class Worker:
         self._idle: list[Cluster] = []
         self._is_replay = False
 
-    def ask(self, traces: Sequence[Trace]) -> Collection[str]:
+    def ask(self, transcripts: Sequence[Transcript]) -> Collection[str]:
         """Return the IDs of the histories whose step may end."""
-        self._connection.send(Question(traces))
+        self._connection.send(Question(transcripts))
         may_end: Collection[str] = self._connection.recv()
         return may_end
 
     def deliver(self, attempt: Attempt, error: str = "") -> None:
-        """Send the trace of a finished attempt."""
-        self._connection.send(replace(attempt.finished_trace(is_replay=self._is_replay), error=error))
+        """Send the transcript of a finished attempt."""
+        self._connection.send(replace(attempt.finished_transcript(is_replay=self._is_replay), error=error))
 
     def perform(self, job: Job) -> JobEnded:
-        """Perform a job, and deliver its traces. Raises `EOFError` or `ConnectionError` if the explorer has gone."""
+        """Perform a job, and deliver its transcripts. Raises `EOFError` or `ConnectionError` without an explorer."""
         self._is_replay = job.is_replay
         try:
             edits = [history for history in job.histories if isinstance(history, Edit)]
@@ -117,13 +117,13 @@ class Worker:
         return JobEnded()
 
     def _perform_alone(self, history: History) -> None:
-        """Perform a history that has a run to itself, which is any history but an edit, and deliver its trace."""
+        """Perform a history that has a run to itself, which is any history but an edit, and deliver its transcript."""
         release = self._setup.release
         if isinstance(history, Upgrade) and self._setup.previous:
             release = self._setup.previous
         with self._run(release) as run:
             attempt = SoleAttempt(history, run, self)
-            with suppress(StepFailed):  # The trace says why.
+            with suppress(StepFailed):  # The transcript says why.
                 match history:
                     case ReferenceRun():
                         attempt = procedures.ReferenceAttempt(history, run, self)

@@ -1,19 +1,19 @@
-"""Turns traces into confirmed differences: what an operator does in a history, and does not do in a fresh install.
+"""Turns transcripts into confirmed differences: what an operator does in a history, and does not do in a fresh install.
 
-The input is an `Exploration`, whose terms (history, trace, step, reference) `crdkit.explore` defines. Nothing here runs
-a program or reads a clock, so the same input gives the same verdicts. crdkit has no specification of the operator,
+The input is an `Exploration`, whose terms (history, transcript, step, reference) `crdkit.explore` defines. Nothing here
+runs a program or reads a clock, so the same input gives the same verdicts. crdkit has no specification of the operator,
 so this package reports what has happened, and does not decide what the operator should have done.
 
 The evaluation has five steps:
 
 - `reference` learns from the reference runs what a fresh install looks like. `soundness` finds the problems of the
   setup that make it pointless to go on, and `fresh_install` finds the bugs that the reference runs show by themselves.
-- `comparison` and `external_changes` list the differences of each step of another trace. Their sources are
+- `comparison` and `external_changes` list the differences of each step of another transcript. Their sources are
   `differences` (objects, as `state` presents them), `activity` (requests, exits and the log) and `invariants`.
 - `exemptions` removes the differences that are noise, and `errors` marks the few that are errors. Every other
   difference is a warning.
-- `verdict` collects the remaining differences of one trace.
-- `evaluator` decides from the verdicts of all traces which differences are confirmed.
+- `verdict` collects the remaining differences of one transcript.
+- `evaluator` decides from the verdicts of all transcripts which differences are confirmed.
 
 While runs are under way, `waiting` uses the same evaluation to decide when a step may end.
 
@@ -26,7 +26,7 @@ Terms:
 - The *place* of a difference is its rule, object and field, without the values. Its *symptom* is the place without any
   names: "the port of some Service differs".
 - An *exemption* is a named rule by which a difference is no finding, such as ``random-value``.
-- An *observation* is a difference that no exemption has removed, together with its trace and step.
+- An *observation* is a difference that no exemption has removed, together with its transcript and step.
 - A difference has *lasted* if a run has waited for the whole recovery timeout and it was still there, or if waiting
   cannot undo it, as with a crash.
 - A *timeout reference* is a reference run that waits for the whole recovery timeout too. It shows what the operator

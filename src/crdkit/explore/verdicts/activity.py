@@ -12,11 +12,11 @@ from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.output import is_panic, is_webhook_failure, root_cause, signature_of, summarize
-from crdkit.explore.traces.requests import Request, Target, rejections
-from crdkit.explore.traces.trace import Failure, Line, StepTrace
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.output import is_panic, is_webhook_failure, root_cause, signature_of, summarize
+from crdkit.explore.transcripts.requests import Request, Target, rejections
+from crdkit.explore.transcripts.transcript import Failure, Line, StepTranscript
 from crdkit.explore.verdicts.differences import Difference, DifferenceRule
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import is_deleted
@@ -46,7 +46,7 @@ def failure_difference(failure: Failure) -> Difference:
     return Difference(DifferenceRule.STEP_FAILED, None, failure.message)
 
 
-def crashes_after_fault(step: StepTrace, *, may_exit_to_retry: bool) -> list[Difference]:
+def crashes_after_fault(step: StepTranscript, *, may_exit_to_retry: bool) -> list[Difference]:
     """Return a crash for the first exit of the operator in a step, or nothing if it has not exited.
 
     In the step with the fault, the operator ``may_exit_to_retry``: to give up with an ordinary status, and be restarted
@@ -58,7 +58,7 @@ def crashes_after_fault(step: StepTrace, *, may_exit_to_retry: bool) -> list[Dif
     ]
 
 
-def endless_writes(step: StepTrace, state: State, *, is_obstructed: bool = False) -> list[Difference]:
+def endless_writes(step: StepTranscript, state: State, *, is_obstructed: bool = False) -> list[Difference]:
     """Return a difference for one object that the operator never stops writing, or nothing if there is none.
 
     That is an object that changes without a pause, or is written at the `_HOT_LOOP_RATE` at the end of the step, or the
@@ -89,7 +89,7 @@ def _endless_write(key: ObjectKey, target: Target, state: State) -> Difference:
     return Difference(DifferenceRule.ENDLESS_WRITES, _stable(key, state), f'the operator keeps sending "{target}"')
 
 
-def _looping_keys(step: StepTrace) -> set[ObjectKey]:
+def _looping_keys(step: StepTranscript) -> set[ObjectKey]:
     """Return the objects that have changed without a pause at the end of a step."""
     end = step.ended - step.unobserved
     start = end - _SLOW_LOOP_SECONDS
@@ -102,14 +102,14 @@ def _looping_keys(step: StepTrace) -> set[ObjectKey]:
     return found
 
 
-def may_be_looping(step: StepTrace) -> bool:
+def may_be_looping(step: StepTranscript) -> bool:
     """Return whether only a timestamp has just changed, and it is too early to say whether that goes on for ever."""
     latest = step.latest_changes[-1].seconds if step.latest_changes else 0
     is_recent = step.last_change < latest and step.ended - latest <= _MAX_PAUSE_SECONDS
     return is_recent and step.ended - step.last_change <= _SLOW_LOOP_SECONDS + _MAX_PAUSE_SECONDS
 
 
-def restless_key(step: StepTrace) -> ObjectKey | None:
+def restless_key(step: StepTranscript) -> ObjectKey | None:
     """Return the object that has changed most often, if the objects of a step have never stopped changing."""
     if step.is_settled or not step.changes:
         return None
@@ -117,7 +117,7 @@ def restless_key(step: StepTrace) -> ObjectKey | None:
     return key
 
 
-def is_computing(step: StepTrace) -> bool:
+def is_computing(step: StepTranscript) -> bool:
     """Return whether the operator has not come to rest, although it has stopped writing.
 
     Such an operator may be about to write, for example after it has generated a key, so its run is not stalled.
@@ -126,7 +126,7 @@ def is_computing(step: StepTrace) -> bool:
     return not step.is_idle and not any(request.is_write for request in recent)
 
 
-def failed_requests(step: StepTrace, state: State) -> dict[Request, int]:
+def failed_requests(step: StepTranscript, state: State) -> dict[Request, int]:
     """Return the requests that still fail at the end of a step, and whose failure still matters.
 
     The keys are the last request for each verb and object. The values are the number of different seconds in which that
@@ -145,7 +145,7 @@ def failed_requests(step: StepTrace, state: State) -> dict[Request, int]:
     return {request: seconds for request, seconds in failed.items() if not _is_obsolete(request, step, state)}
 
 
-def _is_obsolete(failed: Request, step: StepTrace, state: State) -> bool:
+def _is_obsolete(failed: Request, step: StepTranscript, state: State) -> bool:
     """Return whether a failed request no longer matters.
 
     That is so if its namespace is gone or going, if its custom resource or the object that it was to delete is gone, or
@@ -225,14 +225,14 @@ def unfinished_handlers(state: State, previous: State) -> Iterator[Difference]:
             )
 
 
-def unmet_waits(step: StepTrace) -> list[Difference]:
+def unmet_waits(step: StepTranscript) -> list[Difference]:
     """Return the ``wait`` steps of the scenario whose conditions do not hold."""
     return [
         Difference(DifferenceRule.WAIT, None, f"the wait for {condition} has timed out") for condition in step.unmet
     ]
 
 
-def stack_traces(steps: Iterable[StepTrace], ignore: Ignore) -> list[Difference]:
+def stack_traces(steps: Iterable[StepTranscript], ignore: Ignore) -> list[Difference]:
     """Return each distinct Go panic and exception in the output of some steps that is not ignored."""
     found: dict[str, Difference] = {}
     for line in (line for step in steps for line in step.output):

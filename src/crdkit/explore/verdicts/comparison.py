@@ -1,4 +1,4 @@
-"""`Comparison`, which sets one step of a trace against a fresh install, and finds all differences.
+"""`Comparison`, which sets one step of a transcript against a fresh install, and finds all differences.
 
 What counts as the fresh install depends on the phase of the step. After an edit, it is a second run that has created
 the edited sample directly. After the edit is undone, it is the same run before the edit. Otherwise it is the reference
@@ -16,14 +16,14 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Deletion, Edit, PassingChange, RenamedSamples, Renaming
-from crdkit.explore.traces.requests import REPEATS
-from crdkit.explore.traces.trace import Phase
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import Deletion, Edit, PassingChange, RenamedSamples, Renaming
+from crdkit.explore.transcripts.requests import REPEATS
+from crdkit.explore.transcripts.transcript import Phase
 from crdkit.explore.verdicts import activity, differences, invariants
 from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule
 from crdkit.explore.verdicts.reference import Reference
-from crdkit.explore.verdicts.state import State, TraceStates
+from crdkit.explore.verdicts.state import State, TranscriptStates
 from crdkit.simulation.objects import uid_of
 
 _SIGNS_OF_NO_CREATE: Final = (DifferenceRule.MISSING, DifferenceRule.NOT_READY, DifferenceRule.UNFINISHED)
@@ -31,14 +31,14 @@ _SIGNS_OF_NO_CREATE: Final = (DifferenceRule.MISSING, DifferenceRule.NOT_READY, 
 
 
 class Comparison:
-    """The step at a ``position`` in a trace, and the states by which it is evaluated."""
+    """The step at a ``position`` in a transcript, and the states by which it is evaluated."""
 
-    def __init__(self, states: TraceStates, position: int, reference: Reference) -> None:
-        self.trace = states.trace
+    def __init__(self, states: TranscriptStates, position: int, reference: Reference) -> None:
+        self.transcript = states.transcript
         self.reference = reference
         self.position = position
         self.states = states
-        self.step = self.trace.steps[position]
+        self.step = self.transcript.steps[position]
         self.actual = states.steps[position]
         self.previous = states.before(position)
         """The state of the same run before the step."""
@@ -60,7 +60,7 @@ class Comparison:
                 self.counterpart = self.expected
             case Phase.UPGRADE:
                 self.counterpart = self.previous
-            case Phase.EXTERNAL_CHANGE if isinstance(self.trace.history, PassingChange):
+            case Phase.EXTERNAL_CHANGE if isinstance(self.transcript.history, PassingChange):
                 self.counterpart = self.previous
 
     @property
@@ -71,7 +71,7 @@ class Comparison:
     @property
     def sample(self) -> ObjectKey | None:
         """The object that is edited, if the history is an edit."""
-        return self.trace.history.sample if isinstance(self.trace.history, Edit) else None
+        return self.transcript.history.sample if isinstance(self.transcript.history, Edit) else None
 
     @cached_property
     def differences(self) -> list[Difference]:
@@ -92,11 +92,13 @@ class Comparison:
         found += activity.terminating_objects(self.actual)
         if step.phase is not Phase.SCENARIO:
             found += self._violations()
-        found += activity.endless_writes(step, self.actual, is_obstructed=isinstance(self.trace.history, Renaming))
+        found += activity.endless_writes(step, self.actual, is_obstructed=isinstance(self.transcript.history, Renaming))
         if step.phase is Phase.EDIT:
             found += self._errors_of_fresh_create()
         found += self._stack_traces()
-        is_first_with_fault = not any(earlier.phase is Phase.FAULT for earlier in self.trace.steps[: self.position])
+        is_first_with_fault = not any(
+            earlier.phase is Phase.FAULT for earlier in self.transcript.steps[: self.position]
+        )
         found += activity.crashes_after_fault(step, may_exit_to_retry=is_first_with_fault)
         found += activity.unmet_waits(step)
         found += [Difference(DifferenceRule.UNUSABLE, key, problem) for key, problem in step.unusable]
@@ -111,7 +113,7 @@ class Comparison:
         have a bug there that the edit itself does not reach.
         """
         found = []
-        for step in self.trace.fresh[-1:]:
+        for step in self.transcript.fresh[-1:]:
             found += activity.endless_writes(step, self.expected)
             for request, seconds in activity.failed_requests(step, self.expected).items():
                 if request.is_write and request.lacks_permission and seconds >= REPEATS:
@@ -129,7 +131,9 @@ class Comparison:
         Those are the objects that the reference has right after its start. After a fault, the operator may create them
         later, as if for a sample.
         """
-        found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
+        found = invariants.violations(
+            self.transcript.steps[: self.position + 1], self.states.steps[: self.position + 1]
+        )
         allowed = self.reference.states[0].keys
         return [
             violation
@@ -150,7 +154,7 @@ class Comparison:
         differing = {
             other.key for other in others if not other.is_in_status and other.rule is not DifferenceRule.RECREATED
         }
-        if isinstance(self.trace.history, RenamedSamples) and any(
+        if isinstance(self.transcript.history, RenamedSamples) and any(
             other.rule is DifferenceRule.MISSING for other in others
         ):
             differing |= {request.key for request in self.step.requests}  # The missing object has another name.
@@ -167,7 +171,7 @@ class Comparison:
         If the history has deleted an object, its replacement and that of its dependents are expected. If the object has
         not come back, that is reported in place of the many differences that follow from it.
         """
-        history = self.trace.history
+        history = self.transcript.history
         deleted = history.key if isinstance(history, Deletion) and self.step.phase is Phase.DELETION else None
         found = list(differences.object_differences(self.expected, self.actual))
         if self.step.phase is Phase.UNDO:  # The edit may have begun before the operator had finished.
@@ -179,7 +183,7 @@ class Comparison:
         losses += self._regenerated()
         collected = self._with_dependents(deleted)
         found += [loss for loss in losses if loss.key not in collected]
-        found += differences.inconsistencies(self.expected, self.actual, self.trace.start_time)
+        found += differences.inconsistencies(self.expected, self.actual, self.transcript.start_time)
         found += differences.unready_workloads(self.expected, self.actual)
         found += activity.unfinished_handlers(self.actual, self.previous)
         if any(difference.rule is DifferenceRule.MISSING and difference.key == deleted for difference in found):
@@ -239,9 +243,11 @@ class Comparison:
         index = self.step.index
         intended = set()
         if not self.is_change and self.position:
-            before = states[self.trace.steps[self.position - 1].index]
-            intended = {found.place for found in differences.regenerated(before, states[index], self.trace.start_time)}
-        found = differences.regenerated(self.previous, self.actual, self.trace.start_time)
+            before = states[self.transcript.steps[self.position - 1].index]
+            intended = {
+                found.place for found in differences.regenerated(before, states[index], self.transcript.start_time)
+            }
+        found = differences.regenerated(self.previous, self.actual, self.transcript.start_time)
         return [difference for difference in found if difference.place not in intended]
 
     def _missing_before_edit(self) -> list[Difference]:
@@ -257,7 +263,7 @@ class Comparison:
         for difference in self.object_differences():
             if difference.key is None or difference.key in installed:
                 continue
-            is_visible = not self.trace.is_copy or difference.key.namespace == namespace
+            is_visible = not self.transcript.is_copy or difference.key.namespace == namespace
             if is_visible and difference.rule in _SIGNS_OF_NO_CREATE:
                 found.append(difference)
         return found
@@ -269,7 +275,7 @@ class Comparison:
         """
         steps = [self.step]
         if self.step.phase is Phase.EDIT:
-            steps += self.trace.fresh[1:]
+            steps += self.transcript.fresh[1:]
         found = activity.stack_traces(steps, self.reference.ignore)
         if self.step.phase in (Phase.EDIT, Phase.UNDO) or (self.step.failure and self.step.failure.is_crash):
             return found

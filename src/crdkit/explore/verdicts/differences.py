@@ -17,9 +17,9 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath, Key, format_path
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.checkers.report.findings import field_text
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import Fields, changed_paths, sorted_fields, without_items, without_times
-from crdkit.explore.traces.trace import OUTDATED
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.fields import Fields, changed_paths, sorted_fields, without_items, without_times
+from crdkit.explore.transcripts.transcript import OUTDATED
 from crdkit.explore.verdicts.state import State, words
 from crdkit.simulation.objects import uid_of
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import InjectedFault, Neighbor, Renaming
-from crdkit.explore.traces.trace import Phase, StepTrace, requests_in
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import InjectedFault, Neighbor, Renaming
+from crdkit.explore.transcripts.transcript import Phase, StepTranscript, requests_in
 from crdkit.explore.verdicts import activity, invariants
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule, Error
@@ -34,7 +34,7 @@ def error_of(difference: Difference, comparison: Comparison) -> Error | None:
     A deletion that never ends is only a warning after an injected fault, since that may be what holds it up. So is all
     that follows an unusual name, which few users would choose.
     """
-    history = comparison.trace.history
+    history = comparison.transcript.history
     if isinstance(history, Renaming) and not history.is_plain:
         return None
     if difference.rule in _ALWAYS:
@@ -52,28 +52,28 @@ def error_of(difference: Difference, comparison: Comparison) -> Error | None:
 
 def _is_due_to_input(difference: Difference, comparison: Comparison) -> bool:
     """Return whether a rejected write is due to what crdkit or the scenario has given the operator, and so no error."""
-    trace = comparison.trace
+    transcript = comparison.transcript
     if comparison.step.phase is Phase.SCENARIO:  # A later step may supply what is lacking, such as a ServiceAccount.
         return _succeeds_later(difference, comparison)
-    if isinstance(trace.history, Neighbor):
+    if isinstance(transcript.history, Neighbor):
         # crdkit has set up a collision. For example, a copy of a sample may ask for a node port that is taken.
         return _has_invalid_write(difference, [comparison.step], comparison.actual)
     # If a fresh install of the edited sample has the invalid write too, crdkit has made up a bad value. An example is
     # ``1Gi-edited`` for a quantity that the CRD declares as a plain string.
-    return comparison.step.phase is Phase.EDIT and _has_invalid_write(difference, trace.fresh, comparison.expected)
+    return comparison.step.phase is Phase.EDIT and _has_invalid_write(difference, transcript.fresh, comparison.expected)
 
 
 def _succeeds_later(difference: Difference, comparison: Comparison) -> bool:
     """Return whether a later step creates the object of a rejected write, or allows a write that was forbidden."""
     forbidden = {request.target for request in comparison.step.requests if request.code == 403}
-    for request in requests_in(comparison.trace.steps[comparison.position + 1 :]):
+    for request in requests_in(comparison.transcript.steps[comparison.position + 1 :]):
         is_success = request.is_create or (request.changed and request.target in forbidden)
         if is_success and difference.key and request.may_concern(difference.key):
             return True
     return False
 
 
-def _has_invalid_write(difference: Difference, steps: Sequence[StepTrace], state: State) -> bool:
+def _has_invalid_write(difference: Difference, steps: Sequence[StepTranscript], state: State) -> bool:
     """Return whether a request for the difference's kind of object has failed in some steps.
 
     A missing permission does not count, because that is the operator's own fault, whatever the input.
@@ -93,7 +93,7 @@ def _was_made_for_deleted_resource(difference: Difference, comparison: Compariso
     has_data = bool(comparison.actual.of_kind(keys.CLAIM))
     if difference.is_about(*WITH_DATA) or (has_data and difference.is_about(keys.SECRET)):
         return False
-    samples = invariants.samples_in(comparison.previous, comparison.trace.steps, comparison.states.steps[0])
+    samples = invariants.samples_in(comparison.previous, comparison.transcript.steps, comparison.states.steps[0])
     obj = comparison.previous.first(difference.key)
     return bool(obj) and any(invariants.is_clearly_for(obj, sample) for sample in samples.values())
 

@@ -1,4 +1,4 @@
-"""`Evaluator`, which evaluates the traces of an exploration together, and confirms their differences.
+"""`Evaluator`, which evaluates the transcripts of an exploration together, and confirms their differences.
 
 One run can differ from a fresh install by chance, or because the operator was merely slow. So an observation (a
 difference that no exemption has removed) is a finding only once it is *confirmed*. `Doubt` lists what can be lacking
@@ -21,9 +21,9 @@ from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.trace.secrets import Redactor, SecretValues
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import Edit, History, ReferenceRun, TimeoutReference
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.trace import Exploration, Trace
+from crdkit.explore.transcripts.histories import Edit, History, ReferenceRun, TimeoutReference
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.transcript import Exploration, Transcript
 from crdkit.explore.verdicts.differences import DifferenceRule, Error
 from crdkit.explore.verdicts.exemptions import Policy
 from crdkit.explore.verdicts.reference import Reference, learn_masks
@@ -75,7 +75,7 @@ class Result:
     @property
     def is_shared(self) -> bool:
         """Whether the history is an edit that has only been tried together with others."""
-        return any(verdict.trace.is_copy for verdict in self.verdicts)
+        return any(verdict.transcript.is_copy for verdict in self.verdicts)
 
     @property
     def incomplete(self) -> str:
@@ -115,7 +115,7 @@ class Result:
 
 
 class Evaluator:
-    """Evaluates an exploration, to which `add` appends traces. ``disabled`` names the exemptions to turn off."""
+    """Evaluates an exploration, to which `add` appends transcripts. ``disabled`` names the exemptions to turn off."""
 
     def __init__(self, exploration: Exploration, ignore: list[str], disabled: frozenset[str] = frozenset()) -> None:
         self.exploration = exploration
@@ -133,12 +133,12 @@ class Evaluator:
 
     def hide(self, text: str) -> str:
         """Return a text with placeholders for the values that Secrets have had in any run, as in a trace file."""
-        values = frozenset().union(*(trace.secrets for trace in self.exploration.traces))
+        values = frozenset().union(*(transcript.secrets for transcript in self.exploration.transcripts))
         return _redactor(values).text(text)
 
-    def attempts(self, history_id: str) -> list[Trace]:
-        """Return the finished traces of a history."""
-        return [trace for trace in self.exploration.traces if trace.history.id == history_id]
+    def attempts(self, history_id: str) -> list[Transcript]:
+        """Return the finished transcripts of a history."""
+        return [transcript for transcript in self.exploration.transcripts if transcript.history.id == history_id]
 
     @property
     def reference(self) -> Reference:
@@ -147,60 +147,66 @@ class Evaluator:
         Raises `ExploreError` if there is no reference run, or if one could not be performed.
         """
         if self._reference is None:
-            traces = [trace for trace in self.exploration.traces if isinstance(trace.history, ReferenceRun)]
-            errors = [trace.error for trace in traces if trace.error]
-            if errors or not traces:
+            transcripts = [
+                transcript
+                for transcript in self.exploration.transcripts
+                if isinstance(transcript.history, ReferenceRun)
+            ]
+            errors = [transcript.error for transcript in transcripts if transcript.error]
+            if errors or not transcripts:
                 raise ExploreError(errors[0] if errors else "there is no reference run")
-            self._reference = Reference(sorted(traces, key=lambda trace: trace.history.id), self.policy.ignore)
-            for trace in self.exploration.traces:
-                self._learn_from(trace)
+            self._reference = Reference(
+                sorted(transcripts, key=lambda transcript: transcript.history.id), self.policy.ignore
+            )
+            for transcript in self.exploration.transcripts:
+                self._learn_from(transcript)
         return self._reference
 
-    def add(self, trace: Trace) -> None:
-        """Add a finished trace."""
-        self.exploration.traces.append(trace)
-        self._verdicts.pop(trace.history.id, None)
+    def add(self, transcript: Transcript) -> None:
+        """Add a finished transcript."""
+        self.exploration.transcripts.append(transcript)
+        self._verdicts.pop(transcript.history.id, None)
         if self._reference is not None:
-            self._learn_from(trace)
+            self._learn_from(transcript)
 
-    def _learn_from(self, trace: Trace) -> None:
-        """Add to the reference what a later trace shows about fresh installs, and then discard the cached verdicts.
+    def _learn_from(self, transcript: Transcript) -> None:
+        """Add to the reference what a later transcript shows about fresh installs, and discard the cached verdicts.
 
-        A timeout reference always adds to it. The trace of a planned history does so only if it shows a new race.
+        A timeout reference always adds to it. The transcript of a planned history does so only if it shows a new race.
         """
-        if isinstance(trace.history, TimeoutReference):
-            self.reference.add_timeout_reference(trace, trace.history)
-        elif isinstance(trace.history, ReferenceRun) or not self.reference.note_races(trace):
+        if isinstance(transcript.history, TimeoutReference):
+            self.reference.add_timeout_reference(transcript, transcript.history)
+        elif isinstance(transcript.history, ReferenceRun) or not self.reference.note_races(transcript):
             return
         self.revision += 1
         self._verdicts.clear()
 
-    def evaluate(self, trace: Trace) -> Verdict:
-        """Compare a trace, which may be unfinished, with a fresh install.
+    def evaluate(self, transcript: Transcript) -> Verdict:
+        """Compare a transcript, which may be unfinished, with a fresh install.
 
         A bug in crdkit's rules makes only this history inconclusive, so that the other results are not lost.
         """
         reference = self.reference
         try:
-            verdict = evaluate(trace, reference, self.policy, self._masks(trace))
+            verdict = evaluate(transcript, reference, self.policy, self._masks(transcript))
         except Exception as error:
-            logger.exception("crdkit: internal error in %s", trace.history.id)
+            logger.exception("crdkit: internal error in %s", transcript.history.id)
             self.internal_errors.append(f"{type(error).__name__}: {error}")
-            return Verdict(trace, incomplete=f"an internal error: {self.internal_errors[-1]}")
+            return Verdict(transcript, incomplete=f"an internal error: {self.internal_errors[-1]}")
         self.lasting |= lasting_keys([verdict])
         return verdict
 
-    def _masks(self, trace: Trace) -> Masks:
-        """Return the names and fields that count as random in a trace.
+    def _masks(self, transcript: Transcript) -> Masks:
+        """Return the names and fields that count as random in a transcript.
 
         An edit can bring new random values, such as the password of a component that it turns on. They are learned by
         comparing the fresh installs of the edited sample in several attempts. An attempt in a copy of the namespace is
         left out, or every hash of the namespace would look random.
         """
-        if not isinstance(trace.history, Edit):
+        if not isinstance(transcript.history, Edit):
             return self.reference.masks
-        others = [other for other in self.attempts(trace.history.id) if other is not trace]
-        alike = [other for other in (trace, *others) if not other.is_copy]
+        others = [other for other in self.attempts(transcript.history.id) if other is not transcript]
+        alike = [other for other in (transcript, *others) if not other.is_copy]
         runs = [other.fresh[-1:] for other in alike if other.fresh and not other.fresh[-1].failure]
         return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
 
@@ -208,7 +214,7 @@ class Evaluator:
         """Return the verdict on each finished run of a history alone or, with ``shared``, together with others."""
         if history_id not in self._verdicts:
             self._verdicts[history_id] = list(map(self.evaluate, self.attempts(history_id)))
-        return [verdict for verdict in self._verdicts[history_id] if verdict.trace.is_copy == shared]
+        return [verdict for verdict in self._verdicts[history_id] if verdict.transcript.is_copy == shared]
 
     def _only_when_shared(self) -> Iterator[Observation]:
         """Yield the lasting observations of shared runs that the same edits do not have when they run alone.
@@ -237,9 +243,11 @@ class Evaluator:
 
     def _reference_verdicts(self) -> list[Verdict]:
         """Return the verdict on each reference run. Those with which histories are compared come first."""
-        traces = [*self.reference.traces, *self.reference.other_traces]
-        if len(self._verdicts.get("reference", ())) != len(traces):
-            self._verdicts["reference"] = [evaluate_reference(trace, self.reference, self.policy) for trace in traces]
+        transcripts = [*self.reference.transcripts, *self.reference.other_transcripts]
+        if len(self._verdicts.get("reference", ())) != len(transcripts):
+            self._verdicts["reference"] = [
+                evaluate_reference(transcript, self.reference, self.policy) for transcript in transcripts
+            ]
             self.lasting |= lasting_keys(self._verdicts["reference"])
         return self._verdicts["reference"]
 
@@ -253,7 +261,7 @@ class Evaluator:
         results = [Result(history) for history in self.exploration.plan]
         references = self._reference_verdicts()
         if any(verdict.observations for verdict in references):
-            results.insert(0, Result(references[0].trace.history))
+            results.insert(0, Result(references[0].transcript.history))
         for result in results:
             if self.policy.ignore.matches_history(result.history.id):
                 result.is_accepted = True
@@ -303,7 +311,7 @@ class Evaluator:
         return None
 
     def _is_in_every_reference(self, observation: Observation) -> bool:
-        verdicts = self._reference_verdicts()[: len(self.reference.traces)]
+        verdicts = self._reference_verdicts()[: len(self.reference.transcripts)]
         return all(
             any(other.identity == observation.identity for other in verdict.observations) for verdict in verdicts
         )
@@ -316,7 +324,7 @@ def _redactor(values: frozenset[str]) -> Redactor:
 
 def _weight(observation: Observation) -> tuple[bool, bool]:
     """Return a key by which the run that shows a difference best comes last."""
-    return observation.has_lasted or observation.is_in_fresh_install, bool(observation.trace.recordings)
+    return observation.has_lasted or observation.is_in_fresh_install, bool(observation.transcript.recordings)
 
 
 def _has_gone_away(observation: Observation, last: Verdict) -> bool:
@@ -324,7 +332,7 @@ def _has_gone_away(observation: Observation, last: Verdict) -> bool:
 
     An incomplete attempt proves no absence. Nor does a reference run, since it is not a replay of the others.
     """
-    if observation.has_lasted or last.incomplete or last.trace.history.check == "reference":
+    if observation.has_lasted or last.incomplete or last.transcript.history.check == "reference":
         return False
     return all(other.identity != observation.identity for other in last.observations)
 

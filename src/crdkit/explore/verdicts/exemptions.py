@@ -18,11 +18,11 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.checkers.comparison import is_empty_or_zero
 from crdkit.checkers.manifests.identity import ObjectKey, defined_kind
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import ORDERED_LISTS, without_times
-from crdkit.explore.traces.histories import AlteredSamples
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.trace import Phase, requests_in
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.fields import ORDERED_LISTS, without_times
+from crdkit.explore.transcripts.histories import AlteredSamples
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.transcript import Phase, requests_in
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import OF_OBJECTS, Difference, DifferenceRule
 from crdkit.explore.verdicts.state import State, line_count, words
@@ -83,7 +83,7 @@ def _is_timestamp(difference: Difference, context: Context) -> bool:
     """
     if not _has_two_values(difference) or _is_given(difference, context):
         return False
-    now = context.comparison.trace.start_time
+    now = context.comparison.transcript.start_time
     return without_times(difference.expected or "", now) == without_times(difference.actual or "", now)
 
 
@@ -108,8 +108,8 @@ def _is_random(difference: Difference, context: Context) -> bool:
         # A random field must not be absent, except in metadata. An extra annotation in a template is allowed too:
         # it may be the hash of a Secret, which an earlier change has left there.
         return path[0] == "metadata" or (difference.expected is None and path[-2:-1] == ("annotations",))
-    expected = _fixed_words(difference.expected, common, context.comparison.trace.start_time)
-    return expected == _fixed_words(difference.actual, common, context.comparison.trace.start_time)
+    expected = _fixed_words(difference.expected, common, context.comparison.transcript.start_time)
+    return expected == _fixed_words(difference.actual, common, context.comparison.transcript.start_time)
 
 
 def _fixed_words(value: str, common: frozenset[str], now: float) -> tuple[frozenset[str], int]:
@@ -220,7 +220,7 @@ def _is_rejected_change(difference: Difference, context: Context) -> bool:
     For example, the CRD of Ceph's CSI operator allows only certain names for a Driver, and rejects a renamed sample.
     """
     comparison = context.comparison
-    is_change = comparison.step.phase in _CHANGES or isinstance(comparison.trace.history, AlteredSamples)
+    is_change = comparison.step.phase in _CHANGES or isinstance(comparison.transcript.history, AlteredSamples)
     return difference.rule is DifferenceRule.STEP_REJECTED and is_change
 
 
@@ -235,7 +235,7 @@ def _is_default_value(difference: Difference, context: Context) -> bool:
     if difference.key != comparison.sample or difference.path[:1] != ("spec",) or len(values) != 1:
         return False
     value = json.decode(values[0].encode())
-    crds = [crd for crd in comparison.reference.traces[0].crds if difference.is_about(defined_kind(crd))]
+    crds = [crd for crd in comparison.reference.transcripts[0].crds if difference.is_about(defined_kind(crd))]
     return is_empty_or_zero(value) or any(_default_of(crd, difference.path) == value for crd in crds)
 
 
@@ -264,7 +264,7 @@ def _is_kept_claim(difference: Difference, context: Context) -> bool:
     comparison = context.comparison
     if difference.rule is not DifferenceRule.EXTRA or not difference.is_about(keys.CLAIM):
         return False
-    return difference.key not in comparison.actual.created_by(comparison.trace.steps)
+    return difference.key not in comparison.actual.created_by(comparison.transcript.steps)
 
 
 def _is_claim_that_cannot_shrink(difference: Difference, context: Context) -> bool:
@@ -299,12 +299,12 @@ def _is_skipped_work(difference: Difference, context: Context) -> bool:
     the outage, and none of the custom resources that the user creates in that step may remain.
     """
     comparison = context.comparison
-    skipped = next((step.index for step in comparison.trace.steps if step.phase is Phase.DOWN), 0)
+    skipped = next((step.index for step in comparison.transcript.steps if step.phase is Phase.DOWN), 0)
     if difference.rule is not DifferenceRule.MISSING or not skipped:
         return False
     before, after = comparison.reference.states[skipped - 1 : skipped + 1]
     created = after.keys - before.keys
-    samples = created - after.created_by(comparison.reference.traces[0].steps)
+    samples = created - after.created_by(comparison.reference.transcripts[0].steps)
     remaining = [key for key in samples if keys.is_custom(key) and key in comparison.expected.objects]
     return difference.key in created and not remaining and any(map(keys.is_custom, samples))
 
@@ -324,7 +324,7 @@ def _is_installed_manifest(difference: Difference, context: Context) -> bool:
         return False
     if difference.key._replace(namespace="") not in context.policy.installed:
         return False
-    requests = requests_in(comparison.trace.steps)
+    requests = requests_in(comparison.transcript.steps)
     is_written = any(request.key == difference.key and (request.changed or request.is_rejected) for request in requests)
     return difference.rule is DifferenceRule.RESTARTED or not is_written
 

@@ -16,15 +16,15 @@ from typing_extensions import override
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import Json
-from crdkit.explore.traces import histories, keys
-from crdkit.explore.traces.fields import has_index, without_items
-from crdkit.explore.traces.requests import REPEATS, Request
-from crdkit.explore.traces.trace import StepTrace, requests_in
+from crdkit.explore.transcripts import histories, keys
+from crdkit.explore.transcripts.fields import has_index, without_items
+from crdkit.explore.transcripts.requests import REPEATS, Request
+from crdkit.explore.transcripts.transcript import StepTranscript, requests_in
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, DifferenceRule, contrast
 from crdkit.explore.verdicts.invariants import mentions
 from crdkit.explore.verdicts.reference import Reference
-from crdkit.explore.verdicts.state import TraceStates, words
+from crdkit.explore.verdicts.state import TranscriptStates, words
 from crdkit.simulation.objects import name_of, namespace_of, uid_of
 
 
@@ -34,7 +34,7 @@ class ExternalChangeComparison(Comparison):
     @override
     def state_differences(self) -> Iterator[Difference]:
         """Yield the differences of the objects that the history's own rule forbids."""
-        match history := self.trace.history:
+        match history := self.transcript.history:
             case histories.ManualChange() if self._keeps_change(history):
                 yield Difference(
                     DifferenceRule.NOT_REPAIRED, history.key, f"keeps the change of {format_path(history.path)}"
@@ -143,16 +143,16 @@ class ExternalChangeComparison(Comparison):
                 yield Difference(DifferenceRule.MISSING, key, "has no counterpart in this run")
 
 
-def why_untested(states: TraceStates, reference: Reference) -> str:
+def why_untested(states: TranscriptStates, reference: Reference) -> str:
     """Return why a history with a copy of the samples proves nothing, or "" if the operator has acted on the copy."""
-    history = states.trace.history
+    history = states.transcript.history
     if not isinstance(history, histories.Neighbor | histories.NamespaceDeletion):
         return ""
-    for_copy = _writes(states.trace.steps[1 : history.step + 1])
-    usual = _writes(reference.traces[0].steps[1 : history.step + 1])
+    for_copy = _writes(states.transcript.steps[1 : history.step + 1])
+    usual = _writes(reference.transcripts[0].steps[1 : history.step + 1])
     if any(request.is_create for request in usual) and not any(request.is_create for request in for_copy):
         return "the operator has created nothing for the copy of the samples"
-    has_events = any(step.has_events for step in states.trace.steps[1 : history.step + 1])
+    has_events = any(step.has_events for step in states.transcript.steps[1 : history.step + 1])
     return "" if for_copy or has_events else "the operator has not acted on the copy of the samples"
 
 
@@ -160,5 +160,5 @@ def _mentions_any(value: Json, names: Iterable[str]) -> bool:
     return any(mentions(value, name) for name in names)
 
 
-def _writes(steps: Iterable[StepTrace]) -> list[Request]:
+def _writes(steps: Iterable[StepTranscript]) -> list[Request]:
     return [request for request in requests_in(steps) if request.changed]

@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.output import describe_line, is_panic, logged_errors, root_cause, signature_of
-from crdkit.explore.traces.requests import REPEATS, STREAMS
-from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.output import describe_line, is_panic, logged_errors, root_cause, signature_of
+from crdkit.explore.transcripts.requests import REPEATS, STREAMS
+from crdkit.explore.transcripts.transcript import StepTranscript
 from crdkit.explore.verdicts import activity, invariants, soundness
 from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule, recreated
-from crdkit.explore.verdicts.state import TraceStates
+from crdkit.explore.verdicts.state import TranscriptStates
 
 _FREQUENT: Final = 5
 """The number of times that an error must be logged to count as repeated.
@@ -31,21 +31,21 @@ reported only if it is logged again later than this.
 """
 
 
-def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Difference]:
+def differences(states: TranscriptStates, position: int, ignore: Ignore) -> list[Difference]:
     """Return the crash, the stack traces, the failed requests and the unfinished work in one step of a reference.
 
     A failed step counts only if the operator has crashed or panicked, and the setup is not the likely cause. Other
     failures are left to `soundness`. A failed write counts at once. A failed read, or a failed connection to a pod,
     must recur. A claim, volume or Namespace that the operator has deleted and created again counts too.
     """
-    if any(earlier.failure for earlier in states.trace.steps[:position]):
+    if any(earlier.failure for earlier in states.transcript.steps[:position]):
         return []  # The run has only gone on to collect more problems of the setup.
-    step = states.trace.steps[position]
+    step = states.transcript.steps[position]
     state = states.steps[position]
     found = activity.stack_traces([step], ignore)
     if step.failure:
         # At the start, an exit may only mean that the setup lacks something.
-        may_be_setup = not position or soundness.lacking_parts(states.trace, step, ignore)
+        may_be_setup = not position or soundness.lacking_parts(states.transcript, step, ignore)
         if not may_be_setup and (step.failure.is_crash or is_panic(step.failure.message)):
             found.append(activity.failure_difference(step.failure))
         return found
@@ -55,7 +55,7 @@ def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Diff
     found += activity.endless_writes(step, state)
     found += activity.terminating_objects(state)
     found += activity.unfinished_handlers(state, states.before(position))
-    found += invariants.violations(states.trace.steps[: position + 1], states.steps[: position + 1])
+    found += invariants.violations(states.transcript.steps[: position + 1], states.steps[: position + 1])
     deletes = [request for request in step.requests if request.target.verb.startswith("delete") and request.changed]
     for replaced in recreated(state, states.before(position), states.before(position)):
         if (
@@ -68,7 +68,7 @@ def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Diff
     return found
 
 
-def may_repeat_error(step: StepTrace, ignore: Ignore) -> bool:
+def may_repeat_error(step: StepTranscript, ignore: Ignore) -> bool:
     """Return whether a frequent error has been logged again since the objects last changed, and may never stop.
 
     This is no verdict. It makes `waiting` keep the step open, so that `_repeated_errors` can see whether the error
@@ -80,7 +80,7 @@ def may_repeat_error(step: StepTrace, ignore: Ignore) -> bool:
     return False
 
 
-def _repeated_errors(step: StepTrace, ignore: Ignore) -> Iterator[Difference]:
+def _repeated_errors(step: StepTranscript, ignore: Ignore) -> Iterator[Difference]:
     """Yield the errors without a stack trace that the operator goes on logging after the objects have settled.
 
     Errors that end when the objects settle are normal: an operator often fails until a child is ready.

@@ -20,9 +20,9 @@ from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, labels_of, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.keys import describe, key_of
+from crdkit.explore.transcripts.transcript import StepTranscript
 from crdkit.explore.verdicts.differences import Difference, DifferenceRule
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import is_deleted, name_of, namespace_of, selects, uid_of
@@ -34,7 +34,7 @@ _COMMON_NAMES: Final = ("cluster", "default")
 """The usual names of a singleton. Shared objects have them too, as in ``cluster-reader``."""
 
 
-def violations(steps: Sequence[StepTrace], states: Sequence[State]) -> list[Difference]:
+def violations(steps: Sequence[StepTranscript], states: Sequence[State]) -> list[Difference]:
     """Return the violations after the last of some steps. ``states`` has the state after each."""
     if len(steps) <= 1:
         return []
@@ -70,14 +70,14 @@ def is_clearly_for(obj: JsonObject, owner: JsonObject) -> bool:
     return is_named_after(obj, owner)
 
 
-def samples_in(state: State, steps: Sequence[StepTrace], start: State) -> dict[ObjectKey, JsonObject]:
+def samples_in(state: State, steps: Sequence[StepTranscript], start: State) -> dict[ObjectKey, JsonObject]:
     """Return the custom resources that the user has created in some steps, after the operator's ``start``."""
     installed = start.keys | set(map(key_of, state.snapshot.originals))
     custom = filter(keys.is_custom, state.keys - installed - state.created_by(steps))
     return {key: state.first(key) for key in sorted(custom) if not state.owners(state.first(key))}
 
 
-def _leftovers(steps: Sequence[StepTrace], states: Sequence[State]) -> Iterator[Difference]:
+def _leftovers(steps: Sequence[StepTranscript], states: Sequence[State]) -> Iterator[Difference]:
     """Yield the objects that still exist although the last step has deleted the sample that they were made for.
 
     The candidates are the objects that the operator has created since its start, and those that had an owner before the
@@ -163,7 +163,7 @@ def _has_chosen(sample: JsonObject, selector: JsonObject) -> bool:
     return bool(labels) and labels <= given
 
 
-def _stale_pods(step: StepTrace, previous: State, actual: State) -> Iterator[Difference]:
+def _stale_pods(step: StepTranscript, previous: State, actual: State) -> Iterator[Difference]:
     """Yield the workloads whose pods still run with a value that the operator has changed in a step.
 
     For example, the operator updates a ConfigMap that a container reads with ``envFrom``, and starts no rollout.

@@ -13,15 +13,15 @@ from collections.abc import Sequence
 from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import TimeoutReference
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Phase, StepTrace, Trace, requests_in
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import TimeoutReference
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import Phase, StepTranscript, Transcript, requests_in
 from crdkit.explore.verdicts import fresh_install, soundness
 from crdkit.explore.verdicts.differences import FROM_LOG, Difference, DifferenceRule, object_differences
 from crdkit.explore.verdicts.soundness import Problem
-from crdkit.explore.verdicts.state import Masks, State, TraceStates
+from crdkit.explore.verdicts.state import Masks, State, TranscriptStates
 
 _FAILURES: Final = (*FROM_LOG, DifferenceRule.REJECTED_WRITE)
 _FAILS: Final = Problem(
@@ -38,21 +38,23 @@ _DOES_NOTHING: Final = Problem(
 class Reference:
     """The states after each step, what varies between them, and what the operator does in every run."""
 
-    def __init__(self, traces: Sequence[Trace], ignore: Ignore) -> None:
-        complete = [trace for trace in traces if not trace.has_failed]
-        self.other_traces: list[Trace] = []
+    def __init__(self, transcripts: Sequence[Transcript], ignore: Ignore) -> None:
+        complete = [transcript for transcript in transcripts if not transcript.has_failed]
+        self.other_transcripts: list[Transcript] = []
         """The reference runs with which nothing is compared: each `TimeoutReference`, and a run that alone failed."""
         if len(complete) >= 2:  # A busy machine can make one run fail.
-            self.other_traces = [trace for trace in traces if trace.has_failed]
-            traces = complete
-        self.traces = traces
+            self.other_transcripts = [transcript for transcript in transcripts if transcript.has_failed]
+            transcripts = complete
+        self.transcripts = transcripts
         self.ignore = ignore
-        self.masks = learn_masks(Masks(), [trace.steps for trace in traces])
+        self.masks = learn_masks(Masks(), [transcript.steps for transcript in transcripts])
         self.disputed: set[tuple[int, ObjectKey]] = set()
         """The objects that only some runs have after a step, as pairs of step and key. They are not compared."""
-        self.states = [self._agreed_state(index) for index in range(min(len(trace.steps) for trace in traces))]
+        self.states = [
+            self._agreed_state(index) for index in range(min(len(transcript.steps) for transcript in transcripts))
+        ]
         """The state after each step of the scenario."""
-        steps = [step for trace in traces for step in trace.steps[1:]]
+        steps = [step for transcript in transcripts for step in transcript.steps[1:]]
         self.has_children = any(
             request.is_create or (request.changed and not keys.is_custom(request.key)) for request in requests_in(steps)
         )
@@ -65,11 +67,11 @@ class Reference:
         """The symptoms of the findings that the references have by themselves, and that do not go away."""
         self._passing_symptoms: dict[int, set[object]] = {}
         """The symptoms that may yet go away, by their step, until a `TimeoutReference` shows whether they do."""
-        for trace in traces:
-            self._note_symptoms(trace)
-        self.shown_trace = max(traces, key=lambda trace: len(self._problems_of(trace)))
+        for transcript in transcripts:
+            self._note_symptoms(transcript)
+        self.shown_transcript = max(transcripts, key=lambda transcript: len(self._problems_of(transcript)))
         """The run that has the most problems."""
-        self.problems = self._problems_of(self.shown_trace)
+        self.problems = self._problems_of(self.shown_transcript)
         """Why there is no working fresh install, each with its remedy."""
 
     @property
@@ -81,29 +83,29 @@ class Reference:
         """Return whether the references have the same finding by themselves, for any object of the same kind."""
         return any(difference.symptom in known for known in (self._symptoms, *self._passing_symptoms.values()))
 
-    def add_timeout_reference(self, trace: Trace, history: TimeoutReference) -> None:
+    def add_timeout_reference(self, transcript: Transcript, history: TimeoutReference) -> None:
         """Take in a reference that has waited for the whole recovery timeout, unless it has ended early.
 
         Its symptoms replace those of the shorter runs that might have gone away. Wherever it differs from those runs,
         the operator changes things by itself, which is noted in `places`.
         """
         self.timeout_steps.add(history.step)
-        self.other_traces.append(trace)
-        if len(trace.steps) <= history.step or trace.has_failed:
+        self.other_transcripts.append(transcript)
+        if len(transcript.steps) <= history.step or transcript.has_failed:
             return
         self._passing_symptoms.pop(history.step, None)
-        self._note_symptoms(trace)
-        for step in trace.steps:
+        self._note_symptoms(transcript)
+        for step in transcript.steps:
             self._note_places(self._differences(step))
 
-    def note_races(self, trace: Trace) -> bool:
+    def note_races(self, transcript: Transcript) -> bool:
         """Note the fields in which a run has differed before its fault or edit. Return whether any of them is new.
 
         Up to that point, the run is just another fresh install. If a field still differs at the timeout, the operator
         has a race, and the reference runs have agreed only by chance. A copy in another namespace proves no race.
         """
-        last = trace.steps[-1] if trace.steps else None
-        if last is None or last.phase is not Phase.SCENARIO or not last.timed_out or trace.is_copy:
+        last = transcript.steps[-1] if transcript.steps else None
+        if last is None or last.phase is not Phase.SCENARIO or not last.timed_out or transcript.is_copy:
             return False
         new = [
             found
@@ -120,10 +122,10 @@ class Reference:
     def late_keys(self) -> dict[int, set[ObjectKey]]:
         """Return the objects that the operator creates so late that only a `TimeoutReference` has them, by step."""
         late = {}
-        for trace in self.other_traces:
-            if not (trace.steps and trace.steps[-1].timed_out):
+        for transcript in self.other_transcripts:
+            if not (transcript.steps and transcript.steps[-1].timed_out):
                 continue
-            step = trace.steps[-1]
+            step = transcript.steps[-1]
             if created := State(step.snapshot, self.masks).created_by([step]) - self.states[step.index].keys:
                 late[step.index] = created
         return late
@@ -137,40 +139,40 @@ class Reference:
 
     def transient_jobs(self, last_step: int) -> frozenset[ObjectKey]:
         """Return the Jobs among the `transient_keys` that the operator creates in the steps 1 to ``last_step``."""
-        requests = requests_in(self.traces[0].steps[1 : last_step + 1])
+        requests = requests_in(self.transcripts[0].steps[1 : last_step + 1])
         created = {request.key for request in requests if request.code == 201}
         jobs = [key for key in self.transient_keys() if key.group_kind == keys.JOB]
         return frozenset(job for job in jobs if any(keys.fits(key, job) for key in created))
 
-    def _problems_of(self, trace: Trace) -> list[Problem]:
+    def _problems_of(self, transcript: Transcript) -> list[Problem]:
         """Return the problems of a run. One is that the operator creates nothing, and fails or does nothing else."""
         found: dict[str, Problem] = {}
-        for step in trace.steps:
-            for problem in soundness.problems_of(trace, step, self.ignore):
+        for step in transcript.steps:
+            for problem in soundness.problems_of(transcript, step, self.ignore):
                 found.setdefault(problem.description, problem._replace(step=step.index))
         problems = list(found.values())
-        if self.has_children or trace.has_failed or not all(problem.is_of_setup for problem in problems):
+        if self.has_children or transcript.has_failed or not all(problem.is_of_setup for problem in problems):
             return problems
-        states = TraceStates(trace, self.masks)
-        for position in range(1, len(trace.steps)):
+        states = TranscriptStates(transcript, self.masks)
+        for position in range(1, len(transcript.steps)):
             for difference in fresh_install.differences(states, position, self.ignore):
                 is_ignored = difference.key is not None and self.ignore.matches(difference.key, difference.ignored_as)
                 if difference.rule in _FAILURES and not is_ignored:
                     return [*problems, _FAILS]
-        has_acted = any(step.has_writes or step.has_events for step in trace.steps[1:])
+        has_acted = any(step.has_writes or step.has_events for step in transcript.steps[1:])
         return problems if has_acted else [*problems, _DOES_NOTHING]
 
-    def _differences(self, step: StepTrace) -> list[Difference]:
+    def _differences(self, step: StepTranscript) -> list[Difference]:
         return list(object_differences(self.states[step.index], State(step.snapshot, self.masks)))
 
     def _note_places(self, differences: Sequence[Difference]) -> None:
         for difference in differences:
             self.places.setdefault(difference.place, set()).add(difference.actual)
 
-    def _note_symptoms(self, trace: Trace) -> None:
+    def _note_symptoms(self, transcript: Transcript) -> None:
         """Note the findings that a reference run has by itself, as lasting or as possibly passing."""
-        states = TraceStates(trace, self.masks)
-        for position, step in enumerate(trace.steps):
+        states = TranscriptStates(transcript, self.masks)
+        for position, step in enumerate(transcript.steps):
             for difference in fresh_install.differences(states, position, self.ignore):
                 if step.timed_out or not difference.can_go_away:
                     self._symptoms.add(difference.symptom)
@@ -183,7 +185,7 @@ class Reference:
         Each object gets the highest number of deletions that any run has, so that a history is not blamed for replacing
         an object that some reference replaces too.
         """
-        states = [State(trace.steps[index].snapshot, self.masks) for trace in self.traces]
+        states = [State(transcript.steps[index].snapshot, self.masks) for transcript in self.transcripts]
         originals = {key_of(obj) for state in states for obj in state.snapshot.originals}
         for key in {key for state in states for key in state.keys} - originals:
             if len({len(state.objects.get(key, ())) for state in states}) > 1:
@@ -193,7 +195,7 @@ class Reference:
         return states[0]
 
 
-def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTrace]]) -> Masks:
+def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTranscript]]) -> Masks:
     """Return ``masks`` together with the names and fields that vary between some runs of the same steps."""
     names = []
     for steps in runs:

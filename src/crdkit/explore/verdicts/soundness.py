@@ -15,11 +15,11 @@ from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.checkers.comparison import show
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.requests import REPEATS, rejections
-from crdkit.explore.traces.trace import StepTrace, Trace
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.keys import describe, key_of
+from crdkit.explore.transcripts.requests import REPEATS, rejections
+from crdkit.explore.transcripts.transcript import StepTranscript, Transcript
 from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.differences import DifferenceRule
 from crdkit.explore.verdicts.state import Masks, State
@@ -55,14 +55,14 @@ class Problem(NamedTuple):
     step: int = 1
 
 
-def problems_of(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem]:
-    """Return all problems at the end of one step of a trace.
+def problems_of(transcript: Transcript, step: StepTranscript, ignore: Ignore) -> list[Problem]:
+    """Return all problems at the end of one step of a transcript.
 
     These are the `lacking_parts`, pods that do not run, a step or a handler that has failed, an object that never
     stops changing, and work that is unfinished. Unfinished work is final only once the step has timed out.
     """
     state = State(step.snapshot, Masks())
-    problems = [*lacking_parts(trace, step, ignore), *_failing_pods(step, state, ignore)]
+    problems = [*lacking_parts(transcript, step, ignore), *_failing_pods(step, state, ignore)]
     if step.failure:
         return [*problems, Problem(f"{step.title} failed: {step.failure.message}", is_final=True)]
     problems += _failed_handlers(step, state, ignore)
@@ -71,7 +71,7 @@ def problems_of(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem]:
         problems.append(Problem(f"{describe(key)} keeps changing. {remedy}", is_final=True))
     unfinished = [wait.detail for wait in activity.unmet_waits(step)]
     # CPU time is a sign of unfinished work only in an operator that was idle after its start.
-    if activity.is_computing(step) and trace.steps[0].is_idle and not step.has_writes:
+    if activity.is_computing(step) and transcript.steps[0].is_idle and not step.has_writes:
         unfinished.append("the operator is still using the CPU, and has changed nothing")
     for description in unfinished:
         remedy = "If the operator only needs more time, raise --recovery-timeout."
@@ -79,12 +79,12 @@ def problems_of(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem]:
     return problems
 
 
-def lacking_parts(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem]:
+def lacking_parts(transcript: Transcript, step: StepTranscript, ignore: Ignore) -> list[Problem]:
     """Return the CRDs, the namespaces and the simulation rules that the operator needs in a step, but does not get."""
-    return [*_lacking_resources(step, State(step.snapshot, Masks()), ignore), *_lacking_rules(trace, step)]
+    return [*_lacking_resources(step, State(step.snapshot, Masks()), ignore), *_lacking_rules(transcript, step)]
 
 
-def _lacking_resources(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
+def _lacking_resources(step: StepTranscript, state: State, ignore: Ignore) -> Iterator[Problem]:
     """Yield a problem for each create that keeps getting 404, which means that its CRD or its namespace is missing.
 
     A single 404 may be a probe for an optional CRD. So the create must have failed repeatedly, unless the step has
@@ -100,19 +100,19 @@ def _lacking_resources(step: StepTrace, state: State, ignore: Ignore) -> Iterato
             yield Problem(description, is_final=True)
 
 
-def _lacking_rules(trace: Trace, step: StepTrace) -> Iterator[Problem]:
+def _lacking_rules(transcript: Transcript, step: StepTranscript) -> Iterator[Problem]:
     """Yield a problem for each command in a simulated pod, and each port of one, that no simulation rule covers.
 
-    Simulated pods run no application, so an operator that talks to them cannot finish. The trace lists the missing
+    Simulated pods run no application, so an operator that talks to them cannot finish. The transcript lists the missing
     rules of the whole run, and they are attributed to each step that has an exec or a port-forward.
     """
     if any(request.target.subresource in ("exec", "portforward") for request in step.requests):
         remedy = "Add a rule with the command's output to rules in a scenario, or to --simulation-rules."
-        for gap in trace.missing_rules:
+        for gap in transcript.missing_rules:
             yield Problem(f"{gap}. {remedy}", is_final=True)
 
 
-def _failed_handlers(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
+def _failed_handlers(step: StepTranscript, state: State, ignore: Ignore) -> Iterator[Problem]:
     """Yield a problem for each kopf handler that has given up, has raised an exception, or has yet to succeed.
 
     kopf retries after a minute, and an exception usually recurs, so that is not waited for. The failure of a deletion
@@ -134,7 +134,7 @@ def _failed_handlers(step: StepTrace, state: State, ignore: Ignore) -> Iterator[
         yield Problem(description, step.timed_out, is_of_setup=False)
 
 
-def _failing_pods(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
+def _failing_pods(step: StepTranscript, state: State, ignore: Ignore) -> Iterator[Problem]:
     """Yield a problem for each pod that crashes or cannot start, unless a rule or ``--ignore`` says that it may.
 
     The operator may yet create what the pod lacks, such as its Secret. So the problem is final only after a timeout,

@@ -23,10 +23,10 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import IDENTIFIER, Fields, flatten, without_bookkeeping
-from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import OUTDATED, Snapshot, StepTrace, Trace, requests_in
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.fields import IDENTIFIER, Fields, flatten, without_bookkeeping
+from crdkit.explore.transcripts.keys import key_of
+from crdkit.explore.transcripts.transcript import OUTDATED, Snapshot, StepTranscript, Transcript, requests_in
 from crdkit.simulation.objects import controller_of, uid_of
 
 CURRENT_GENERATION: Final = "<current generation>"
@@ -185,7 +185,7 @@ class State:
         """
         return [flatten(self._content(obj)) for obj in self.snapshot.originals if key_of(obj) == key]
 
-    def created_by(self, steps: Iterable[StepTrace]) -> set[ObjectKey]:
+    def created_by(self, steps: Iterable[StepTranscript]) -> set[ObjectKey]:
         """Return the keys of the objects that the operator has created in some steps."""
         created = {request.key for request in requests_in(steps) if request.is_create}
         patterns = {key for key in self.keys if keys.is_pattern(key)}
@@ -270,16 +270,16 @@ class State:
         return result
 
 
-class TraceStates:
-    """The states at the end of the steps of a trace. For an edit, ``fresh`` is the install of the edited sample."""
+class TranscriptStates:
+    """The states after the steps of a transcript. For an edit, ``fresh`` is the install of the edited sample."""
 
-    def __init__(self, trace: Trace, masks: Masks) -> None:
-        self.trace = trace
-        self.steps = [State(step.snapshot, masks) for step in trace.steps]
-        self.fresh = State(trace.fresh[-1].snapshot if trace.fresh else Snapshot(), masks)
+    def __init__(self, transcript: Transcript, masks: Masks) -> None:
+        self.transcript = transcript
+        self.steps = [State(step.snapshot, masks) for step in transcript.steps]
+        self.fresh = State(transcript.fresh[-1].snapshot if transcript.fresh else Snapshot(), masks)
 
     def before(self, position: int) -> State:
-        """Return the state before the step at a position in the trace."""
+        """Return the state before the step at a position in the transcript."""
         return self.steps[position - 1] if position else State(Snapshot(), self.fresh.masks)
 
 

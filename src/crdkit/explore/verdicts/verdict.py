@@ -1,8 +1,8 @@
-"""`evaluate`, which turns one trace into a `Verdict`.
+"""`evaluate`, which turns one transcript into a `Verdict`.
 
-Each step of the trace is compared with a fresh install. The differences that no exemption removes become observations.
-Whether an observation is confirmed depends on other traces too, and is decided in `evaluator`. The package's docstring
-defines these terms.
+Each step of the transcript is compared with a fresh install. The differences that no exemption removes become
+observations. Whether an observation is confirmed depends on other transcripts too, and is decided in `evaluator`. The
+package's docstring defines these terms.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import AlteredSamples, Edit, InjectedFault, RenamedSamples
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.trace import Phase, StepTrace, Trace
+from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.histories import AlteredSamples, Edit, InjectedFault, RenamedSamples
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.transcript import Phase, StepTranscript, Transcript
 from crdkit.explore.verdicts import fresh_install, soundness
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, DifferenceRule, merged_items
@@ -27,36 +27,36 @@ from crdkit.explore.verdicts.errors import error_of
 from crdkit.explore.verdicts.exemptions import EXEMPTIONS, IGNORED, Context, Exemption, Policy
 from crdkit.explore.verdicts.external_changes import ExternalChangeComparison, why_untested
 from crdkit.explore.verdicts.reference import Reference
-from crdkit.explore.verdicts.state import Masks, TraceStates
+from crdkit.explore.verdicts.state import Masks, TranscriptStates
 
 _PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREPARATION, Phase.PREVIOUS_RELEASE, Phase.DOWN)
-"""The phases that only lead up to what a history tests. A trace that ends in one of them has tested nothing."""
+"""The phases that only lead up to what a history tests. A transcript that ends in one of them has tested nothing."""
 _INVALID_SPEC: Final = re.compile(r'\S+ "[^"]*" is invalid: \[?spec\.')
 """How the API server rejects a field of a spec, as in ``Website "a" is invalid: spec.host: ...``."""
 
 
 @record(eq=False)
 class Observation:
-    """A difference that no exemption has removed, in the first step of a trace that has it."""
+    """A difference that no exemption has removed, in the first step of a transcript that has it."""
 
-    trace: Trace
-    step: StepTrace
+    transcript: Transcript
+    step: StepTranscript
     difference: Difference
 
     @property
     def is_in_fresh_install(self) -> bool:
         """Whether nothing but the steps of the scenario has happened in the run so far."""
-        return self.step.phase is Phase.SCENARIO or self.trace.lacks_fault
+        return self.step.phase is Phase.SCENARIO or self.transcript.lacks_fault
 
     @property
     def is_in_fresh_create(self) -> bool:
         """Whether the difference is not in the run with an edit, but in the run that creates the edited sample."""
-        return any(step.failure for step in self.trace.fresh) or self.difference.is_in_fresh_create
+        return any(step.failure for step in self.transcript.fresh) or self.difference.is_in_fresh_create
 
     @property
-    def own_step(self) -> StepTrace:
+    def own_step(self) -> StepTranscript:
         """The step in which the difference was seen, which may be one of the run that creates the edited sample."""
-        return self.trace.fresh[-1] if self.is_in_fresh_create else self.step
+        return self.transcript.fresh[-1] if self.is_in_fresh_create else self.step
 
     @property
     def scope(self) -> str:
@@ -69,7 +69,7 @@ class Observation:
         - So does which name or deletion shows an error. The error of an edit does belong to the edited field.
         - A field that an operator adds to a status, such as a condition UpdateInProgress, follows most changes.
         """
-        history = self.trace.history
+        history = self.transcript.history
         if self.is_in_fresh_install:
             return "reference"
         difference = self.difference
@@ -108,7 +108,7 @@ class Observation:
         another fault and the same wrong field stops early. Warnings share a key within their check, and errors within
         their `scope`.
         """
-        scope = self.scope if self.difference.error or self.is_in_fresh_install else self.trace.history.check
+        scope = self.scope if self.difference.error or self.is_in_fresh_install else self.transcript.history.check
         return scope, self.step.index, self.difference.key, self.difference.symptom
 
     @property
@@ -122,9 +122,9 @@ class Observation:
 
 @record(frozen=False)
 class Verdict:
-    """The differences of a trace. ``incomplete`` says why the trace lacks a step that matters."""
+    """The differences of a transcript. ``incomplete`` says why the transcript lacks a step that matters."""
 
-    trace: Trace
+    transcript: Transcript
     observations: list[Observation] = field(default_factory=list)
     """In the order of the steps, and within a step by `Difference.rank`."""
     exempted: list[tuple[str, Difference]] = field(default_factory=list)
@@ -156,33 +156,33 @@ class Verdict:
             is_new = identity not in known and (*identity, difference.expected) not in repeated
             known.add(identity)
             if is_new:
-                self.observations.append(Observation(self.trace, comparison.step, difference))
+                self.observations.append(Observation(self.transcript, comparison.step, difference))
 
 
-def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -> Verdict:
-    """Compare each step of a planned history's trace, which may be unfinished, with a fresh install.
+def evaluate(transcript: Transcript, reference: Reference, policy: Policy, masks: Masks) -> Verdict:
+    """Compare each step of a planned history's transcript, which may be unfinished, with a fresh install.
 
     ``masks`` are those of the reference, and for an edit also what varies between fresh installs of the edited sample.
     The evaluation ends at the first step that crdkit could not perform. Steps with the previous release, and steps
     during which the operator is meant to be down, are not compared.
     """
-    verdict = Verdict(trace, incomplete=trace.error)
-    if trace.error:
+    verdict = Verdict(transcript, incomplete=transcript.error)
+    if transcript.error:
         return verdict
-    if isinstance(trace.history, Edit):
-        policy = policy._replace(given=policy.given.union(encoded_scalars(trace.history.edited)))
-    compared = trace
-    if trace.fresh and trace.fresh[-1].failure:
+    if isinstance(transcript.history, Edit):
+        policy = policy._replace(given=policy.given.union(encoded_scalars(transcript.history.edited)))
+    compared = transcript
+    if transcript.fresh and transcript.fresh[-1].failure:
         # The edited sample cannot even be installed afresh. That failure is evaluated in place of the edit.
-        failed = replace(trace.fresh[-1], phase=Phase.EDIT, title="creating the edited sample")
-        compared = replace(trace, steps=[failed])
-    states = TraceStates(compared, masks)
+        failed = replace(transcript.fresh[-1], phase=Phase.EDIT, title="creating the edited sample")
+        compared = replace(transcript, steps=[failed])
+    states = TranscriptStates(compared, masks)
     exemptions = [exemption for exemption in EXEMPTIONS if exemption.name not in policy.disabled]
     for position, step in enumerate(compared.steps):
         verdict.incomplete = _why_not_performed(compared, position, policy.ignore)
         if verdict.incomplete:
             return verdict
-        is_down = step.phase is Phase.DOWN and trace.has_fired and not step.failure
+        is_down = step.phase is Phase.DOWN and transcript.has_fired and not step.failure
         if is_down or step.phase is Phase.PREVIOUS_RELEASE:
             continue
         comparison = (ExternalChangeComparison if step.phase.is_external else Comparison)(states, position, reference)
@@ -191,14 +191,14 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
     return verdict
 
 
-def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> Verdict:
+def evaluate_reference(transcript: Transcript, reference: Reference, policy: Policy) -> Verdict:
     """Return the verdict on a reference run, which has only the differences that need no comparison.
 
     No exemption applies but the user's ``--ignore``. In particular, ``also-in-reference`` would remove everything.
     """
-    verdict = Verdict(trace)
-    states = TraceStates(trace, reference.masks)
-    for position in range(min(len(trace.steps), len(reference.states))):
+    verdict = Verdict(transcript)
+    states = TranscriptStates(transcript, reference.masks)
+    for position in range(min(len(transcript.steps), len(reference.states))):
         context = Context(Comparison(states, position, reference), policy)
         found = fresh_install.differences(states, position, policy.ignore)
         # The reference forgets a symptom once a timeout reference has shown that it goes away.
@@ -215,26 +215,26 @@ def encoded_scalars(value: Json) -> Iterator[str]:
         yield json.encode(scalar).decode()
 
 
-def _why_not_performed(trace: Trace, position: int, ignore: Ignore) -> str:
+def _why_not_performed(transcript: Transcript, position: int, ignore: Ignore) -> str:
     """Return why crdkit could not perform a step as the history intends, or an empty string.
 
     Such a step makes the history inconclusive, because its failure is not the fault of the operator under test. For
     example, the previous release does not work, or the object that crdkit was to change is gone. Any other failed step,
     and any crash of the current release, is a difference.
     """
-    step = trace.steps[position]
+    step = transcript.steps[position]
     if step.phase is Phase.PREVIOUS_RELEASE:
-        problems = soundness.problems_of(trace, step, ignore)
+        problems = soundness.problems_of(transcript, step, ignore)
         return f"with the previous release, {problems[0].description}" if problems else ""
     if step.failure is None or step.failure.is_crash:
         return ""
-    if position and trace.steps[position - 1].phase is Phase.DOWN:
+    if position and transcript.steps[position - 1].phase is Phase.DOWN:
         return "the next step needs the operator"
     # crdkit also puts a new name into the specs that refer to the sample, and their schemas may forbid that name.
-    is_invalid_copy = isinstance(trace.history, RenamedSamples) and _INVALID_SPEC.match(step.failure.message)
+    is_invalid_copy = isinstance(transcript.history, RenamedSamples) and _INVALID_SPEC.match(step.failure.message)
     # If the server rejects samples that the history has altered, the exemption rejected-change deals with that.
     is_unprepared = step.phase is Phase.PREPARATION and not (
-        isinstance(trace.history, AlteredSamples) and step.failure.code
+        isinstance(transcript.history, AlteredSamples) and step.failure.code
     )
     is_own_change = step.phase.is_external or step.phase is Phase.EDIT
     if is_own_change and (step.failure.code == 404 or is_invalid_copy or is_unprepared):
@@ -242,24 +242,24 @@ def _why_not_performed(trace: Trace, position: int, ignore: Ignore) -> str:
     return ""
 
 
-def _why_incomplete(verdict: Verdict, states: TraceStates, reference: Reference) -> str:
-    """Return why a trace has not tested what its history is meant to test, or an empty string if it has.
+def _why_incomplete(verdict: Verdict, states: TranscriptStates, reference: Reference) -> str:
+    """Return why a transcript has not tested what its history is meant to test, or an empty string if it has.
 
-    Without a reason, a trace that has no observations counts as passed.
+    Without a reason, a transcript that has no observations counts as passed.
     """
-    trace = states.trace
-    history = trace.history
-    if trace.is_cut_short:
+    transcript = states.transcript
+    history = transcript.history
+    if transcript.is_cut_short:
         return "the time limit has ended the run"
-    if trace.lacks_fault:
+    if transcript.lacks_fault:
         return "the fault never fired"
-    if trace.steps and trace.steps[-1].failure and trace.steps[-1].phase is not Phase.SCENARIO:
+    if transcript.steps and transcript.steps[-1].failure and transcript.steps[-1].phase is not Phase.SCENARIO:
         return ""  # The failure is the outcome of the history.
-    if not trace.steps or trace.steps[-1].phase in _PREPARATIONS:
+    if not transcript.steps or transcript.steps[-1].phase in _PREPARATIONS:
         return "the run ended early"
     if not isinstance(history, Edit):
         return why_untested(states, reference)
-    if history.lacks_running_job(trace.steps[history.step].snapshot.compared):
+    if history.lacks_running_job(transcript.steps[history.step].snapshot.compared):
         return "no Job could be kept running"
     return "" if keys.is_custom(history.sample) else _random_checksum(verdict)
 
@@ -271,7 +271,7 @@ def _random_checksum(verdict: Verdict) -> str:
     operator misses the edit, the old checksum is the only sign of that. But if the checksum also varies between runs,
     the exemption ``random-value`` hides that sign, so the history must not pass.
     """
-    if any(step.phase is Phase.EDIT and step.has_writes for step in verdict.trace.steps):
+    if any(step.phase is Phase.EDIT and step.has_writes for step in verdict.transcript.steps):
         return ""
     for exemption, difference in verdict.exempted:
         if exemption == "random-value" and difference.path[-4:-1] == ("template", "metadata", "annotations"):

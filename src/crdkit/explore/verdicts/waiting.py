@@ -14,10 +14,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from crdkit.explore.traces.histories import InjectedFault, ReferenceRun, TimeoutReference
-from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.requests import REPEATS, rejections
-from crdkit.explore.traces.trace import Phase, Snapshot, StepTrace, Trace
+from crdkit.explore.transcripts.histories import InjectedFault, ReferenceRun, TimeoutReference
+from crdkit.explore.transcripts.ignore import Ignore
+from crdkit.explore.transcripts.requests import REPEATS, rejections
+from crdkit.explore.transcripts.transcript import Phase, Snapshot, StepTranscript, Transcript
 from crdkit.explore.verdicts import activity, fresh_install, soundness
 from crdkit.explore.verdicts.evaluator import Evaluator, lasting_keys
 from crdkit.explore.verdicts.state import Masks, State
@@ -31,11 +31,11 @@ This leaves time for a quick retry. It is also how long a step waits for a rejec
 
 
 class Waiting:
-    """Follows the unfinished traces. Only the first run with each difference waits for the whole recovery timeout."""
+    """Follows the unfinished transcripts. Only the first run with a difference waits for the whole recovery timeout."""
 
     def __init__(self, evaluator: Evaluator) -> None:
         self._evaluator = evaluator
-        self._traces: dict[str, Trace] = {}
+        self._transcripts: dict[str, Transcript] = {}
         self._verdicts: dict[str, tuple[int, Verdict]] = {}
         self._pending: dict[tuple[str, int], set[object]] = {}
         """The wait keys of the differences that a run had when it last stalled, by history ID and number of steps."""
@@ -44,71 +44,75 @@ class Waiting:
         self.needed_references: set[int] = set()
         """The steps after which a run has differed for a while, so that a `TimeoutReference` is needed."""
 
-    def update(self, trace: Trace) -> None:
-        """Take in the latest state of an unfinished trace."""
-        self._traces[trace.history.id] = trace
-        self._verdicts.pop(trace.history.id, None)
+    def update(self, transcript: Transcript) -> None:
+        """Take in the latest state of an unfinished transcript."""
+        self._transcripts[transcript.history.id] = transcript
+        self._verdicts.pop(transcript.history.id, None)
 
     def forget(self, history_id: str) -> None:
-        """Forget a trace that has ended."""
-        self._traces.pop(history_id, None)
+        """Forget a transcript that has ended."""
+        self._transcripts.pop(history_id, None)
         self._verdicts.pop(history_id, None)
         self._pending = {step: pending for step, pending in self._pending.items() if step[0] != history_id}
 
     def may_end(self, history_id: str) -> bool:
-        """Return whether the last step of a trace may end."""
-        trace = self._traces.get(history_id)
-        if trace is None:
+        """Return whether the last step of a transcript may end."""
+        transcript = self._transcripts.get(history_id)
+        if transcript is None:
             return False
-        may_end = self._decide(trace, trace.steps[-1])
+        may_end = self._decide(transcript, transcript.steps[-1])
         if may_end:
             self.forget(history_id)
         return may_end
 
-    def unfinished_differences(self) -> list[Trace]:
-        """Return the unfinished traces that already differ, so that the time limit does not hide their differences.
+    def unfinished_differences(self) -> list[Transcript]:
+        """Return the unfinished transcripts that already differ, so that the time limit does not hide that.
 
-        The last step of a trace is cut off unless it has stalled, since the operator is still working on it.
+        The last step of a transcript is cut off unless it has stalled, since the operator is still working on it.
         """
         found = []
-        for history_id, trace in self._traces.items():
-            steps = trace.steps if self.is_stalled(history_id) else trace.steps[:-1]
-            shortened = replace(trace, steps=steps, is_cut_short=True)
-            if trace.history.check != "reference" and self._evaluator.evaluate(shortened).observations:
+        for history_id, transcript in self._transcripts.items():
+            steps = transcript.steps if self.is_stalled(history_id) else transcript.steps[:-1]
+            shortened = replace(transcript, steps=steps, is_cut_short=True)
+            if transcript.history.check != "reference" and self._evaluator.evaluate(shortened).observations:
                 found.append(shortened)
         return found
 
     def is_stalled(self, history_id: str) -> bool:
-        """Return whether a trace has had the same objects for a while, and its operator is not computing."""
-        trace = self._traces.get(history_id)
-        return trace is not None and _is_stalled(trace.steps[-1]) and not activity.is_computing(trace.steps[-1])
+        """Return whether a transcript has had the same objects for a while, and its operator is not computing."""
+        transcript = self._transcripts.get(history_id)
+        return (
+            transcript is not None
+            and _is_stalled(transcript.steps[-1])
+            and not activity.is_computing(transcript.steps[-1])
+        )
 
-    def _decide(self, trace: Trace, step: StepTrace) -> bool:
-        """Return whether the last ``step`` of a trace may end, and note which differences have gone away.
+    def _decide(self, transcript: Transcript, step: StepTranscript) -> bool:
+        """Return whether the last ``step`` of a transcript may end, and note which differences have gone away.
 
         Without a difference that could go away, it may end unless a retry is due. With such differences, it must have
         stalled, and each difference must have lasted in some run and gone away in none. In a replay, that must be a
         run of the same history.
         """
-        history = trace.history
+        history = transcript.history
         if isinstance(history, ReferenceRun) or step.phase is Phase.PREVIOUS_RELEASE:
-            return _is_installed(trace, step, self._evaluator.policy.ignore)
+            return _is_installed(transcript, step, self._evaluator.policy.ignore)
         if isinstance(history, TimeoutReference) and step.index == history.step:
             return False
-        verdict = self._verdict(trace)
+        verdict = self._verdict(transcript)
         observations = [observation for observation in verdict.observations if observation.step is step]
         pending = {observation.wait_key for observation in observations if observation.difference.can_go_away}
-        self._passing |= self._pending.get((history.id, len(trace.steps)), set()) - pending
+        self._passing |= self._pending.get((history.id, len(transcript.steps)), set()) - pending
         if not pending:
-            steps = [step, *trace.fresh[-1:]] if step.phase is Phase.EDIT else [step]
-            usually_rests = self._evaluator.reference.traces[0].steps[step.index].is_idle
+            steps = [step, *transcript.fresh[-1:]] if step.phase is Phase.EDIT else [step]
+            usually_rests = self._evaluator.reference.transcripts[0].steps[step.index].is_idle
             may_be_looping = usually_rests and any(map(activity.may_be_looping, steps))
-            return not (may_be_looping or _may_repeat_write(trace, step) or any(map(_may_repeat_rejection, steps)))
+            return not (may_be_looping or _may_repeat_write(transcript, step) or any(map(_may_repeat_rejection, steps)))
         if not _is_stalled(step):
             return False
         if not all(observation.difference.error for observation in observations):
             self.needed_references.add(step.index)
-        self._pending[history.id, len(trace.steps)] = pending
+        self._pending[history.id, len(transcript.steps)] = pending
         if history.check != "reference":
             if earlier := self._evaluator.verdicts(history.id):
                 return pending <= lasting_keys([*earlier, verdict]) - self._passing
@@ -116,42 +120,52 @@ class Waiting:
                 return True  # The history has to be replayed anyway, and that run will wait in this step.
         return pending <= self._evaluator.lasting - self._passing
 
-    def _verdict(self, trace: Trace) -> Verdict:
-        """Return the verdict on an unfinished trace. It is cached until the trace or the reference changes."""
-        revision, verdict = self._verdicts.get(trace.history.id, (-1, None))
+    def _verdict(self, transcript: Transcript) -> Verdict:
+        """Return the verdict on an unfinished transcript. It is cached until that or the reference changes."""
+        revision, verdict = self._verdicts.get(transcript.history.id, (-1, None))
         if verdict is None or revision != self._evaluator.revision:
-            verdict = self._evaluator.evaluate(trace)
-            self._verdicts[trace.history.id] = (self._evaluator.revision, verdict)
+            verdict = self._evaluator.evaluate(transcript)
+            self._verdicts[transcript.history.id] = (self._evaluator.revision, verdict)
         return verdict
 
 
-def _is_stalled(step: StepTrace) -> bool:
+def _is_stalled(step: StepTranscript) -> bool:
     """Return whether more waiting looks useless: the objects have stopped changing, or have never come to rest."""
     return step.ended - step.last_change >= _GRACE_SECONDS or not step.is_settled
 
 
-def _is_installed(trace: Trace, step: StepTrace, ignore: Ignore) -> bool:
+def _is_installed(transcript: Transcript, step: StepTranscript, ignore: Ignore) -> bool:
     """Return whether a step of a fresh install may end.
 
     It may not while there is a problem that could go away, a failure that could recur, unfinished work, or computing.
     Unfinished work for which an earlier step has already timed out is not waited for again, nor is an operator that was
     never idle. After a final problem, a step ends when it stalls, since the run only collects further problems.
     """
-    if any(problem.is_final for past in trace.steps for problem in soundness.problems_of(trace, past, ignore)):
+    if any(
+        problem.is_final for past in transcript.steps for problem in soundness.problems_of(transcript, past, ignore)
+    ):
         return _is_stalled(step)
-    if soundness.problems_of(trace, step, ignore) or _may_fail_again(step, ignore) or activity.may_be_looping(step):
+    if (
+        soundness.problems_of(transcript, step, ignore)
+        or _may_fail_again(step, ignore)
+        or activity.may_be_looping(step)
+    ):
         return False
-    if step.index and rejections(step.requests) and not any(past.has_writes or past.timed_out for past in trace.steps):
+    if (
+        step.index
+        and rejections(step.requests)
+        and not any(past.has_writes or past.timed_out for past in transcript.steps)
+    ):
         # Amalthea has a Role for one namespace. kopf then tries to list all namespaces for a minute before it begins.
         return False
-    awaited = {place for past in trace.steps[:-1] if past.timed_out for place in _unfinished_work(past, ignore)}
+    awaited = {place for past in transcript.steps[:-1] if past.timed_out for place in _unfinished_work(past, ignore)}
     if _unfinished_work(step, ignore) - awaited:
         return False
-    never_rests = any(not past.is_idle for past in trace.steps[:-1])
+    never_rests = any(not past.is_idle for past in transcript.steps[:-1])
     return never_rests or not activity.is_computing(step)
 
 
-def _unfinished_work(step: StepTrace, ignore: Ignore) -> set[object]:
+def _unfinished_work(step: StepTranscript, ignore: Ignore) -> set[object]:
     """Return the places of the deletions, the handlers and the writes that have not ended in a step."""
     state = State(step.snapshot, Masks())
     found = [*activity.terminating_objects(state), *activity.endless_writes(step, state)]
@@ -159,7 +173,7 @@ def _unfinished_work(step: StepTrace, ignore: Ignore) -> set[object]:
     return {work.place for work in found if work.key and not ignore.matches(work.key, work.ignored_as)}
 
 
-def _may_fail_again(step: StepTrace, ignore: Ignore) -> bool:
+def _may_fail_again(step: StepTranscript, ignore: Ignore) -> bool:
     """Return whether something has failed in a step, and it is too early to say whether the operator tries again."""
     if step.ended - step.last_change > soundness.REPEAT_SECONDS:
         return False
@@ -168,13 +182,13 @@ def _may_fail_again(step: StepTrace, ignore: Ignore) -> bool:
     return has_rejection or has_recent_exception or fresh_install.may_repeat_error(step, ignore)
 
 
-def _may_repeat_write(trace: Trace, step: StepTrace) -> bool:
+def _may_repeat_write(transcript: Transcript, step: StepTranscript) -> bool:
     """Return whether the operator has yet to react to the lost response to a create or a delete.
 
     The objects look right, because the write did succeed. But the operator may repeat it after a back-off, and for
     example create a second Job. The operator has yet to react if its last write is the one that met the fault.
     """
-    history = trace.history
+    history = transcript.history
     if not isinstance(history, InjectedFault) or history.type != "lost":
         return False
     if history.target.verb not in ("create", "delete"):
@@ -183,7 +197,7 @@ def _may_repeat_write(trace: Trace, step: StepTrace) -> bool:
     return bool(writes) and bool(writes[-1].fault)
 
 
-def _may_repeat_rejection(step: StepTrace) -> bool:
+def _may_repeat_rejection(step: StepTranscript) -> bool:
     """Return whether a write has just been rejected, but not yet often enough to count as a difference."""
     for request, seconds in rejections(step.requests).items():
         if request.is_write and seconds < REPEATS and step.ended - request.seconds < _GRACE_SECONDS:

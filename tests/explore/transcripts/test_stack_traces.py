@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from crdkit.explore.traces.stack_traces import logged_exceptions
+from crdkit.explore.transcripts.stack_traces import logged_exceptions
 
 PYTHON = """\
 Traceback (most recent call last):

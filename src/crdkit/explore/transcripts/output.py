@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from typing import Final
 
-from crdkit.explore.traces.trace import Failure, Line
+from crdkit.explore.transcripts.transcript import Failure, Line
 
 _ERROR_LEVEL: Final = re.compile(
     r"\b(?:ERROR|SEVERE|CRITICAL|FATAL)\b|^(?:error|fail|crit):|\[error *+\]|^Exception in thread"

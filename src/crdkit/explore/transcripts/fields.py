@@ -141,7 +141,7 @@ def _differs_from_absent(empty: Any, path: FieldPath) -> bool:
     """Return whether an empty value means something else than an absent field.
 
     An empty string does, as in ``storageClassName: ""``. So does ``{}`` as a list item or in a field whose name ends in
-    ``selector`` or ``Selector``, where it matches everything. This is a guess, since a trace has no schemas.
+    ``selector`` or ``Selector``, where it matches everything. This is a guess, since a transcript has no schemas.
     """
     if empty == {}:
         return isinstance(path[-1], int) or str(path[-1]).endswith("elector")

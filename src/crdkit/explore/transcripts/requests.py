@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.storage_errors import INITIALIZING
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import keys
+from crdkit.explore.transcripts import keys
 
 REPEATS: Final = 3
 """How often something must happen to count as persistent, and not as a passing failure.

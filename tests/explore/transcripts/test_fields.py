@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.paths import format_path, parse
-from crdkit.explore.traces.fields import changed_paths, flatten, json_patch
+from crdkit.explore.transcripts.fields import changed_paths, flatten, json_patch
 
 
 @pytest.mark.parametrize(

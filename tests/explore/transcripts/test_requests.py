@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.explore.traces.requests import rejections
+from crdkit.explore.transcripts.requests import rejections
 from tests.support.explore.builders import config, request
 
 

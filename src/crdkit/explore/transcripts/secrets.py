@@ -1,4 +1,4 @@
-"""Converts the values of a Secret between base64 and the text that traces have, so that they can be compared."""
+"""Converts the values of a Secret between base64 and the text that transcripts have, so that they can be compared."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import group_kind
-from crdkit.explore.traces.keys import SECRET
+from crdkit.explore.transcripts.keys import SECRET
 
 BINARY: Final = "base64:"
 """The beginning of a value that is not text, and so stays in base64."""

@@ -6,8 +6,8 @@ import pytest
 
 from crdkit.apimachinery.meta.paths import METADATA, parse
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
-from crdkit.explore.traces.ignore import Ignore, entry_for
-from crdkit.explore.traces.trace import Line
+from crdkit.explore.transcripts.ignore import Ignore, entry_for
+from crdkit.explore.transcripts.transcript import Line
 
 KEY = ObjectKey(GroupKind("example.com", "Kite"), "default", "a")
 PATH = parse("status.conditions[A].status")

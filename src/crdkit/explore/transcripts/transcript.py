@@ -1,4 +1,4 @@
-"""`Trace`, the record of what happened in one attempt at a history. It contains observations, and no verdict."""
+"""`Transcript`, the record of what happened in one attempt at a history. It contains observations, and no verdict."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.histories import History, InjectedFault, PlannedHistory
-from crdkit.explore.traces.requests import Request
+from crdkit.explore.transcripts.histories import History, InjectedFault, PlannedHistory
+from crdkit.explore.transcripts.requests import Request
 
 OUTDATED: Final = "<old "
 """The beginning of each placeholder for a value that is no longer current, such as ``<old UID of a Secret>``."""
@@ -108,7 +108,7 @@ class Snapshot:
 
 
 @record(frozen=False)
-class StepTrace:
+class StepTranscript:
     """The record of one step. Times are in seconds since the start of the run."""
 
     title: str
@@ -162,17 +162,17 @@ class Recording(NamedTuple):
 
 
 @record(frozen=False)
-class Trace:
+class Transcript:
     """One attempt at a history."""
 
     history: History
-    steps: list[StepTrace]
+    steps: list[StepTranscript]
     start_time: float = 0
     """The Unix time at which the run began."""
-    fresh: list[StepTrace] = field(default_factory=list)
+    fresh: list[StepTranscript] = field(default_factory=list)
     """For an edit, the steps of a second run, which creates the edited sample directly."""
     is_copy: bool = False
-    """Whether the run used a copy of the samples in another namespace. The trace has the original's name for it."""
+    """Whether the run used a copy of the samples in another namespace, which is given the original's name here."""
     has_fired: bool = False
     """Whether a request has met the injected fault."""
     is_cut_short: bool = False
@@ -235,11 +235,11 @@ class Exploration:
     omissions: list[str] = field(default_factory=list)
     """A sentence for each thing that cannot be checked with this scenario and operator."""
     plan: list[PlannedHistory] = field(default_factory=list)
-    traces: list[Trace] = field(default_factory=list)
+    transcripts: list[Transcript] = field(default_factory=list)
     is_interrupted: bool = False
     """Whether a signal has stopped the runs."""
 
 
-def requests_in(steps: Iterable[StepTrace]) -> list[Request]:
+def requests_in(steps: Iterable[StepTranscript]) -> list[Request]:
     """Return the operator's requests in some steps, in order."""
     return [request for step in steps for request in step.requests]

@@ -9,10 +9,10 @@ from typing import Final
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import CHECKS
-from crdkit.explore.traces.histories import normalized_id
-from crdkit.explore.traces.keys import describe, place_of
-from crdkit.explore.traces.trace import Line
+from crdkit.explore.transcripts import CHECKS
+from crdkit.explore.transcripts.histories import normalized_id
+from crdkit.explore.transcripts.keys import describe, place_of
+from crdkit.explore.transcripts.transcript import Line
 
 _LOG_PREFIX: Final = "Log: "
 

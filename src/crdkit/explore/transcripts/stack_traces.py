@@ -37,7 +37,7 @@ _MAX_MESSAGE_LINES: Final = 10
 A message can span lines, but a line much further up probably belongs to something else.
 """
 _MAX_LENGTH: Final = 400
-"""Where the text of an exception and of its origin is cut, to keep traces and reports small."""
+"""Where the text of an exception and of its origin is cut, to keep transcripts and reports small."""
 
 
 class LoggedException(NamedTuple):

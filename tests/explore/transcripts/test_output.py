@@ -6,8 +6,8 @@ import json
 
 import pytest
 
-from crdkit.explore.traces.output import logged_errors, panic_origin, signature_of, summarize
-from crdkit.explore.traces.trace import Line
+from crdkit.explore.transcripts.output import logged_errors, panic_origin, signature_of, summarize
+from crdkit.explore.transcripts.transcript import Line
 
 
 def test_errors_are_grouped_without_their_numbers_and_conflicts_are_left_out() -> None:

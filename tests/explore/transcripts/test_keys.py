@@ -2,7 +2,7 @@
 
 import pytest
 
-from crdkit.explore.traces.keys import has_name, is_derived
+from crdkit.explore.transcripts.keys import has_name, is_derived
 from tests.support.explore.builders import claim, kite, make, owned
 
 

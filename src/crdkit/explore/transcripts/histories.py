@@ -19,8 +19,8 @@ from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.keys import describe, fits, is_custom, key_of, kind_name, place_of
-from crdkit.explore.traces.requests import Target
+from crdkit.explore.transcripts.keys import describe, fits, is_custom, key_of, kind_name, place_of
+from crdkit.explore.transcripts.requests import Target
 
 FAULT_TYPES: Final = {
     "kill": "The operator is killed and restarted just after {request}.",
