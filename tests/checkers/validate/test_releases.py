@@ -13,7 +13,7 @@ import pytest
 from crdkit.checkers.validate import releases
 from crdkit.testing import Server
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
-from tests.support.checkers.manifests import policy
+from tests.support.checkers.manifests import ADMISSION, policy
 from tests.support.checkers.repository import config_map, deployment, namespace, obj, stream, write
 from tests.support.checkers.sandbox import each_helm
 from tests.support.cli.commands import crdkit, validate
@@ -35,6 +35,10 @@ OTHER_CRD = json.loads(json.dumps(make_crd(version(openapi=schema(description="a
 NEW_DESCRIPTION = '[{"op":"add","path":"/spec/versions/0/schema/openAPIV3Schema/description","value":"b"}]'
 FROM_FIELD = deployment(env=[{"name": "A", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}])
 REPEATED_KEY = deployment(env=[{"name": "A", "value": "1"}, {"name": "A", "value": "2"}])
+CLIENT_CONFIG = {"url": "https://localhost:1", "caBundle": "Cg=="}
+WEBHOOK = {"name": "a.b.io", "sideEffects": "None", "admissionReviewVersions": ["v1"], "failurePolicy": "Ignore"}
+WEBHOOKS = obj("ValidatingWebhookConfiguration", "a", ADMISSION, webhooks=[WEBHOOK | {"clientConfig": CLIENT_CONFIG}])
+STRICT_WEBHOOK = '{"webhooks":[{"name":"a.b.io","failurePolicy":"Fail"}]}'
 NEEDS_LABEL = policy({"expression": "has(object.metadata.labels)"})
 
 
@@ -93,6 +97,9 @@ CASES = {
         [f"patch crd crontabs.b.com --type=json -p {NEW_DESCRIPTION}"],
         [OTHER_CRD],
         server_side_error="conflict",
+    ),
+    "edit-of-a-webhook": Case(
+        [WEBHOOKS], [f"patch validatingwebhookconfiguration a -p {STRICT_WEBHOOK}"], [WEBHOOKS], "", "conflict"
     ),
     "shorter-selector": Case([with_version_label()], [], [deployment()], "immutable", "immutable"),
     "stale-default": Case(
@@ -246,6 +253,20 @@ def test_installed_crd_gets_a_warning_only_if_its_versions_differ(each_helm: Pat
     write({"chart/crds/a.yaml": crd})
     (finding,) = validate("chart", "--against=cluster:")["findings"]
     assert "Helm does not upgrade" in finding["message"]
+
+
+@pytest.mark.parametrize("is_injected", [False, True])
+def test_placeholder_cannot_replace_the_certificate_of_a_crd(each_helm: Path, is_injected: bool) -> None:
+    webhook = {"clientConfig": CLIENT_CONFIG, "conversionReviewVersions": ["v1"]}
+    crd = with_spec(OTHER_CRD, conversion={"strategy": "Webhook", "webhook": webhook})
+    prepare(Case([crd], [], [crd]), each_helm)
+    error = ""
+    if is_injected:
+        bundle = kubectl("config view --raw --flatten -o jsonpath={..certificate-authority-data}")
+        patch = {"spec": {"conversion": {"webhook": {"clientConfig": {"caBundle": bundle}}}}}
+        kubectl("patch crd crontabs.b.com --type=merge -p " + json.dumps(patch).replace(" ", ""))
+        error = "caBundle"
+    assert_agreement(each_helm, error)
 
 
 def test_ownership_can_be_taken(each_helm: Path) -> None:

@@ -14,7 +14,7 @@ from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
-from tests.support.checkers.manifests import inputs, messages, placed
+from tests.support.checkers.manifests import ADMISSION, inputs, messages, placed
 from tests.support.checkers.repository import obj
 
 OBJECT = """apiVersion: example.com/v1
@@ -142,6 +142,15 @@ def test_conversion_webhook_is_not_needed_within_one_version() -> None:
     report = validate(inputs(crd, crontab(replicas=0, schedule="*")), Settings(), against=inputs(crontab(replicas=0)))
     assert report.findings == []
     assert report.objects[report.checked[1]]["spec"] == {"replicas": 0, "schedule": "*"}
+
+
+@pytest.mark.parametrize("kind", ["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"])
+def test_old_webhook_configuration_is_not_called(kind: str) -> None:
+    rule = {field: ["*"] for field in ("apiGroups", "apiVersions", "operations", "resources")}
+    webhook = {"name": "a.b.io", "sideEffects": "None", "admissionReviewVersions": ["v1"], "rules": [rule]}
+    configuration = obj(kind, "a", ADMISSION, webhooks=[webhook | {"clientConfig": {"url": "https://localhost:1"}}])
+    manifests = inputs(configuration, obj("ConfigMap", "a"))
+    assert validate(manifests, Settings(), against=manifests).findings == []
 
 
 def test_an_object_without_kind_or_version_is_an_error() -> None:

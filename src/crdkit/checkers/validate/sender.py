@@ -132,9 +132,10 @@ class Sender:
         """Send one request, and return the response. After storing a CRD, record whether its kind is served."""
         if resource := self._cluster.find(manifest):
             dry_run = not store or step.is_webhook_configuration
-            result = await self._cluster.apply(
-                resource, crd_cache.without_placeholder_ca(manifest), deployer, dry_run=dry_run
-            )
+            # Helm sends a placeholder even over a certificate that has been injected, which the server may reject.
+            if not (self._release_of(step) and crd_cache.has_certificate(self._plan.exported.get(step.key, {}))):
+                manifest = crd_cache.without_placeholder_ca(manifest)
+            result = await self._cluster.apply(resource, manifest, deployer, dry_run=dry_run)
         else:
             result = unknown_kinds.not_served(manifest, self._plan.kinds, self._settings.kube)
         if store and is_crd(manifest):
@@ -167,8 +168,10 @@ class Sender:
     async def _store_previous(self, step: Step, previous: JsonObject) -> str:
         """Store the old version of an ordinary object. Return why it cannot be stored, or else "".
 
-        The result is also "" if nothing is stored and a warning would not help: the old version is encrypted or is a
-        webhook configuration, which must not be called, or the missing identity or kind is reported elsewhere.
+        The result is also "" if nothing is stored and a warning would not help: the old version is encrypted, or the
+        missing identity or kind is reported elsewhere.
+
+        A webhook configuration is never called: it is stored only for its own update, which is exempt from webhooks.
         """
         new = step.document.value
         old = updates.expanded(previous, new) if self._allows_expansion(previous) else previous
@@ -176,7 +179,7 @@ class Sender:
             return ""
         if (resource := self._cluster.find(old)) is None:
             return unknown_kinds.not_served(old, {}).message
-        if step.is_webhook_configuration or secrets.is_encrypted(old):
+        if secrets.is_encrypted(old):
             return ""
         uses_webhook = self._cluster.uses_conversion_webhook(resource)
         if uses_webhook and old["apiVersion"] != new["apiVersion"]:

@@ -25,6 +25,7 @@ _MIN_BYTES: Final = 2048
 A CRD of a few dozen lines is quick to validate, so a file for it would save next to nothing. The number is rough, and
 affects only the speed.
 """
+_CA_BUNDLE: Final = ("spec", "conversion", "webhook", "clientConfig", "caBundle")
 _BASE64: Final = re.compile(r"[A-Za-z0-9+/]+={0,2}")
 
 
@@ -89,13 +90,18 @@ def _drop_descriptions(schema: Json) -> None:
     _drop_descriptions(schema.get("additionalProperties"))
 
 
+def has_certificate(crd: JsonObject) -> bool:
+    """Return whether the conversion webhook of a CRD has a ``caBundle`` that is no placeholder."""
+    return bool(string_at(crd, *_CA_BUNDLE)) and without_placeholder_ca(crd) is crd
+
+
 def without_placeholder_ca(manifest: JsonObject) -> JsonObject:
     """Return a manifest without the ``caBundle`` of a CRD's conversion webhook, unless the bundle has a certificate.
 
     Manifests often have a placeholder there, which would keep the CRD from being served. Kubeflow's notebook controller
     has ``Cg==``, for example. A bundle that is not even base64 is kept, so that validation reports it.
     """
-    bundle = string_at(manifest, "spec", "conversion", "webhook", "clientConfig", "caBundle")
+    bundle = string_at(manifest, *_CA_BUNDLE)
     is_base64 = bundle and len(bundle) % 4 == 0 and _BASE64.fullmatch(bundle)
     if is_base64 and is_crd(manifest) and not has_valid_ca_bundle(manifest["spec"]["conversion"]):
         manifest = deep_copy(manifest)
