@@ -24,6 +24,7 @@ pytestmark = [pytest.mark.slow, needs_kubectl]
 
 Manifest = dict[str, Any]
 SCALE = "scale deployment a --replicas=2"
+NO_NAME = "resource name may not be empty"
 RULES = [{"rule": "self.size >= oldSelf.size"}, {"rule": "!has(oldSelf.zone) || has(self.zone)"}]
 SPEC = {
     "type": "object",
@@ -69,6 +70,10 @@ def owned_by(release: str, **data: str) -> Manifest:
 def hook(delete_policy: str) -> Manifest:
     annotations = {"helm.sh/hook": "pre-install,pre-upgrade", "helm.sh/hook-delete-policy": delete_policy}
     return obj("ConfigMap", "a", metadata={"annotations": annotations})
+
+
+def unnamed(manifest: Manifest) -> Manifest:
+    return manifest | {"metadata": {"generateName": "a-", "annotations": manifest["metadata"].get("annotations")}}
 
 
 class Case(NamedTuple):
@@ -123,6 +128,10 @@ CASES = {
     "policy-for-an-unchanged-object": Case(
         [deployment()], policy({"expression": "false", "message": "denied"}), [deployment()], "", "denied"
     ),
+    "generated-name": Case([], [], [unnamed(config_map("a"))], NO_NAME, NO_NAME),
+    "generated-name-of-a-recreated-hook": Case([], [], [unnamed(hook("before-hook-creation"))], NO_NAME, NO_NAME),
+    "generated-name-of-a-temporary-hook": Case([], [], [unnamed(hook("hook-succeeded"))], NO_NAME, NO_NAME),
+    "generated-name-of-a-remaining-hook": Case([], [], [unnamed(hook("hook-failed"))], "", NO_NAME),
     "recreated-hook": Case([hook("before-hook-creation")], [], [hook("before-hook-creation")]),
     "remaining-hook": Case(
         [config_map("b")], [config_map("a", a="1")], [config_map("b"), hook("hook-succeeded")], "exists"

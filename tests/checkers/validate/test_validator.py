@@ -335,6 +335,13 @@ def test_server_side_apply_removes_what_the_old_manifest_had() -> None:
     assert ["data" in it for it in report.objects.values()] == [False]
 
 
+@pytest.mark.parametrize("method", [Method.CLIENT_SIDE, Method.SERVER_SIDE])
+@pytest.mark.parametrize("annotations", [{"argocd.argoproj.io/hook": "PreSync"}, {"helm.sh/hook": "pre-install"}, {}])
+def test_only_a_hook_can_be_applied_with_generate_name(method: Method, annotations: dict[str, str]) -> None:
+    value = obj("ConfigMap", "") | {"metadata": {"generateName": "a-", "annotations": annotations}}
+    assert validate(inputs(value), Settings(deployer=DeployClient(method))).has_errors == (not annotations)
+
+
 def test_client_side_apply_accepts_generate_name_beside_a_name() -> None:
     value = obj("ConfigMap", "a", metadata={"generateName": "b-"})
     assert validate(inputs(value), Settings(deployer=DeployClient(Method.CLIENT_SIDE))).findings == []

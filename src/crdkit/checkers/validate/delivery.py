@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
+from crdkit.checkers.dry_run.result import ValidationError, error_at
 from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Tool
@@ -22,12 +26,35 @@ def of(document: Document, chosen: DeployClient) -> DeployClient:
 
     ``chosen`` has ``--method`` and related options, which override Helm's way.
     """
+    if _is_named_by_argo_cd(document):
+        return replace(chosen, method=Method.CREATE)
     if document.origin.tool is not Tool.HELM or chosen != DEFAULT_DEPLOYER:
         return chosen
     method = Method.SERVER_SIDE if document.origin.is_server_side else Method.CREATE_OR_UPDATE
     if not string_at(document.value, "metadata", "name"):  # Only a create supports generateName.
         method = Method.CREATE
     return DeployClient(method, releases.FIELD_MANAGER, force_conflicts=True)
+
+
+def _is_named_by_argo_cd(document: Document) -> bool:
+    """Return whether an object is a hook with ``generateName``, which Argo CD creates whatever its method is."""
+    is_hook = any(string_at(document.value, "metadata", "annotations", name) for name in updates.HOOKS)
+    return is_hook and not string_at(document.value, "metadata", "name")
+
+
+def missing_name_error(document: Document, settings: Settings) -> ValidationError | None:
+    """Return the error with which Helm rejects an object with ``generateName``, or else None.
+
+    Helm gets, applies and deletes objects by name. It needs none only for a hook that it creates and never deletes.
+    """
+    metadata = mapping_at(document.value, "metadata")
+    if metadata.get("name") or not metadata.get("generateName") or not is_sent_by_helm(document, settings):
+        return None
+    is_kept_hook = hooks.events(document) and not (hooks.is_recreated(document) or hooks.is_temporary(document))
+    if is_kept_hook and not document.origin.is_server_side:
+        return None
+    advice = "Helm does not support generateName; use --method client-side if another tool applies the chart"
+    return error_at(METADATA / "generateName", f"resource name may not be empty ({advice})", "BadRequest")
 
 
 def is_sent_by_helm(document: Document, settings: Settings) -> bool:

@@ -108,13 +108,13 @@ class Sender:
     async def _deliver(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
         """Send a manifest as its deploy tool would, and add the error that Helm itself would raise."""
         release = self._release_of(step)
-        if release is None or not releases.is_member(step.document):
-            return await self._send(step, manifest, store=store)
-        result = await self._send(step, release.with_ownership(manifest), store=store)
-        live = self._plan.exported.get(step.key)
-        if live and not step.document.is_create_only and (error := release.ownership_error(live)):
-            return replace(result, object=None, errors=[error, *result.errors])
-        return result
+        error = delivery.missing_name_error(step.document, self._settings)
+        if release and releases.is_member(step.document):
+            manifest = release.with_ownership(manifest)
+            if (live := self._plan.exported.get(step.key)) and not step.document.is_create_only:
+                error = release.ownership_error(live)
+        result = await self._send(step, manifest, store=store)
+        return replace(result, object=None, errors=[error, *result.errors]) if error else result
 
     async def _send(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
         """Send a manifest with the method and the field manager of its step."""

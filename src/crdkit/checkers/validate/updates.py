@@ -29,7 +29,7 @@ _MAX_TTL_SECONDS: Final = 7 * 24 * 60 * 60
 The week is a guess at the time between two changes to a Job. With a longer TTL, the manifest is validated as an update,
 so a change to the immutable template is an error.
 """
-_HOOKS: Final = ("helm.sh/hook", "argocd.argoproj.io/hook")
+HOOKS: Final = ("helm.sh/hook", "argocd.argoproj.io/hook")
 """The annotations that make an object a hook of Helm or Argo CD."""
 _NOT_UPDATED: Final = {
     _SYNC_OPTIONS: ("force=true",),
@@ -59,7 +59,7 @@ def sync_options(document: Document) -> set[str]:
 
 def is_hook(document: Document) -> bool:
     """Return whether the tool that deploys an object runs it as a hook."""
-    return any(settings(document, name) for name in _HOOKS)
+    return any(settings(document, name) for name in HOOKS)
 
 
 def is_created(document: Document, old: Document) -> bool:
@@ -74,7 +74,7 @@ def is_created(document: Document, old: Document) -> bool:
     is_upgrade_hook = document.origin.tool is Tool.HELM and hooks.events(document) & {"pre-upgrade", "post-upgrade"}
     if is_upgrade_hook and old.is_exported:
         return hooks.is_recreated(document) or document.is_create_only
-    for hook in _HOOKS:
+    for hook in HOOKS:
         if events := settings(document, hook):
             policies = settings(document, f"{hook}-delete-policy")
             stays = policies and policies <= {"hook-failed", "hookfailed"}
