@@ -12,19 +12,20 @@ from tests.support.checkers.repository import flux, obj
 
 
 @pytest.mark.parametrize(
-    ("manifest", "may_install"),
+    ("manifest", "names"),
     [
-        (helm_release(), True),
-        (application(path="charts/c/"), True),
-        (application(path="."), True),
-        (obj("ApplicationSet", "a", "argoproj.io/v1alpha1"), True),
-        (application(path="c/other"), False),
-        (flux("c"), False),
-        (obj("Application", "a", "example.com/v1", spec={"path": "c"}), False),
+        (helm_release(values={"ingress": {"path": "/"}, "chart": "d"}), {"c"}),
+        (obj("HelmChart", "a", "source.toolkit.fluxcd.io/v1", spec={"chart": "./charts/c"}), {"c"}),
+        (application(path="charts/c/", helm={"valuesObject": {"path": "/"}}), {"c"}),
+        (application(path="."), {""}),
+        (application() | {"spec": {"sources": [{"chart": "a"}, {"path": "b"}, {"ref": "values"}]}}, {"a", "b"}),
+        (obj("ApplicationSet", "a", "argoproj.io/v1alpha1"), {gitops.ANY_CHART}),
+        (flux("c"), set()),
+        (obj("Application", "a", "example.com/v1", spec={"source": {"path": "c"}}), set()),
     ],
 )
-def test_an_object_may_install_the_chart_that_it_names(manifest: dict[str, Any], *, may_install: bool) -> None:
-    assert gitops.may_install_chart(manifest, "c") == may_install
+def test_only_the_fields_for_a_chart_name_one(manifest: dict[str, Any], names: set[str]) -> None:
+    assert gitops.chart_names(manifest) == names
 
 
 def test_each_patch_has_its_own_words() -> None:

@@ -199,6 +199,12 @@ def test_a_chart_may_get_its_values_from_flux_or_argo_cd(deployer: object) -> No
     assert "spec.ports[0].port" in fields(".")
 
 
+@needs_helm
+def test_an_application_for_the_root_installs_no_chart_below_it() -> None:
+    write(chart() | {"c/values.yaml": "protocol: TCP", "a.yaml": application(path=".")})
+    assert "spec.ports[0].port" in fields(".")
+
+
 @needs_kustomize
 @pytest.mark.parametrize(
     ("other", "status"),

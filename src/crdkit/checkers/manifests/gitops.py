@@ -13,12 +13,15 @@ from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, group_kind
 
 KUSTOMIZATION: Final = GroupKind("kustomize.toolkit.fluxcd.io", "Kustomization")
 HELM_RELEASE: Final = GroupKind("helm.toolkit.fluxcd.io", "HelmRelease")
 APPLICATION: Final = GroupKind("argoproj.io", "Application")
 _APPLICATION_SET: Final = GroupKind("argoproj.io", "ApplicationSet")
+_HELM_CHART: Final = GroupKind("source.toolkit.fluxcd.io", "HelmChart")
+ANY_CHART: Final = "*"
 KINDS: Final = (KUSTOMIZATION, HELM_RELEASE, APPLICATION, _APPLICATION_SET)
 _WORD: Final = re.compile(r"[A-Za-z]\w*+")
 
@@ -28,17 +31,22 @@ def deploys_others(manifest: JsonObject) -> bool:
     return group_kind(manifest) in KINDS
 
 
-def may_install_chart(manifest: JsonObject, directory: str) -> bool:
-    """Return whether a Flux or Argo CD object may install the chart in a directory with this name.
+def chart_names(manifest: JsonObject) -> set[str]:
+    """Return the last part of each path or name by which a Flux or Argo CD object refers to a chart.
 
-    It may if its ``chart`` or a ``path`` ends in that name or is ``.``. An ApplicationSet computes its paths.
+    That is "" for the root of a repository, and `ANY_CHART` for an ApplicationSet, which computes its paths.
     """
-    if group_kind(manifest) == _APPLICATION_SET:
-        return True
-    if group_kind(manifest) not in (HELM_RELEASE, APPLICATION):
-        return False
-    named = [str(value) for path, value in paths.scalars(manifest) if path[-1] in ("chart", "path")]
-    return any(PurePosixPath(text).name in (directory, "") for text in named)
+    kind = group_kind(manifest)
+    spec = mapping_at(manifest, "spec")
+    if kind == _APPLICATION_SET:
+        return {ANY_CHART}
+    named = []
+    if kind in (HELM_RELEASE, _HELM_CHART):
+        named = [string_at(spec, "chart"), string_at(spec, "chart", "spec", "chart")]
+    elif kind == APPLICATION:
+        sources = [spec.get("source"), value_at(spec, "sourceHydrator", "drySource"), *items_at(spec, "sources")]
+        named = [string_at(source, field) for source in sources for field in ("chart", "path")]
+    return {PurePosixPath(text).name for text in named if text}
 
 
 def patch_words(manifest: JsonObject) -> list[set[str]]:

@@ -92,11 +92,11 @@ def plan_charts(tree: Tree, found: FoundCharts, written: Sequence[Document]) -> 
     """
     installable = [chart for chart in found.charts if chart.metadata.get("type") != "library"]
     dependencies = _dependencies(found) if installable and tree.options.is_validation else set()  # It may download.
-    deployers = [document.value for document in written if gitops.deploys_others(document.value)]
+    named = {name for document in written for name in gitops.chart_names(document.value)}
     planned: list[Build] = []
     for chart in sorted(installable, key=lambda chart: chart.file):
-        name = chart.directory.name
-        uses_gitops = found.renders_releases or any(gitops.may_install_chart(other, name) for other in deployers)
+        is_named = chart.directory.name in named or ("" in named and chart.directory == chart.checkout.root)
+        uses_gitops = is_named or found.renders_releases or gitops.ANY_CHART in named
         try:
             value_sets = value_files.choose(tree, chart, found.files, is_dependency=chart in dependencies)
             planned += [builds.plan(tree, chart, value_set, uses_gitops=uses_gitops) for value_set in value_sets]
