@@ -28,7 +28,17 @@ def test_only_the_fields_for_a_chart_name_one(manifest: dict[str, Any], names: s
     assert gitops.chart_names(manifest) == names
 
 
-def test_each_patch_has_its_own_words() -> None:
-    patches = [{"patch": "spec: {interval: 1h}", "target": {"kind": "HelmRelease"}}, {"patch": "kind: Job"}]
-    assert gitops.patch_words(flux("a", patches=patches)) == [{"spec", "interval", "h", "HelmRelease"}, {"kind", "Job"}]
-    assert gitops.patch_words(obj("Other", "a", "example.com/v1", spec={"patches": patches})) == []
+@pytest.mark.parametrize(
+    ("path", "directory"), [("./apps/prod/", "/apps/prod/"), ("./", ""), ("./apps/${cluster}", "")]
+)
+def test_a_patch_is_for_the_directory_of_its_kustomization(path: str, directory: str) -> None:
+    assert list(gitops.patches(flux(path, components=["a"]))) == [gitops.Patch(None, directory)]
+
+
+def test_a_patch_of_a_release_is_for_its_chart() -> None:
+    release = helm_release(postRenderers=[{"kustomize": {"patches": [{"patch": "a", "target": {"kind": "Job"}}]}}])
+    assert list(gitops.patches(release)) == [gitops.Patch("a", "/c/", "Job")]
+
+
+def test_other_kinds_have_no_patches() -> None:
+    assert list(gitops.patches(obj("Other", "a", "example.com/v1", spec={"patches": [{"patch": "kind: Job"}]}))) == []

@@ -188,6 +188,50 @@ def test_an_error_that_a_patch_may_correct_is_a_warning(patch: str, kind: str | 
     assert crdkit("validate", "-", stdin=stream(kustomization, deployment(-1))).exit_code == 1
 
 
+def patching(text: str, path: str = "apps", **target: str) -> dict[str, Any]:
+    return flux(path, patches=[{"patch": text, "target": target}])
+
+
+ROLE = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view"}
+SUBJECTS = [{"kind": "ServiceAccount", "name": "default"}]
+BINDING = obj("ClusterRoleBinding", "a", "rbac.authorization.k8s.io/v1", roleRef=ROLE, subjects=SUBJECTS)
+UNMOUNTED = deployment(volumeMounts=[{"name": "v", "mountPath": "/v"}])
+
+
+@pytest.mark.parametrize(
+    ("manifest", "kustomization", "severity"),
+    [
+        (deployment(-1), patching("replicas", name="other"), "error"),
+        (deployment(-1), patching("{kind: Deployment, metadata: {name: other}, spec: {replicas: 1}}"), "error"),
+        (deployment(-1), patching("replicas", "infra", kind="Deployment"), "error"),
+        (deployment(-1), patching("replicas", name="a|b"), "warning"),
+        (deployment(-1), patching("patches: [{kind: Deployment, replicas}]", "infra", name="other"), "warning"),
+        (config_map("A"), patching("metadata: {name: any}", kind="ConfigMap"), "error"),
+        (config_map("A"), patching("[{op: add, path: /metadata/name, value: a}]", kind="ConfigMap"), "warning"),
+        (deployment(image=""), patching("image", labelSelector="a=b"), "warning"),
+        (UNMOUNTED, patching("volumes: [{name: v}]", kind="Deployment"), "warning"),
+        (deployment(image=""), flux("apps", components=["../c"]), "warning"),
+        (deployment(image=""), flux("app", components=["../c"]), "error"),
+        (deployment(-1), flux("apps", components=["../c"]), "error"),
+        (BINDING, flux("apps", targetNamespace="a"), "warning"),
+        (deployment(image=""), flux("apps", targetNamespace="a"), "error"),
+    ],
+)
+def test_a_patch_must_select_the_object_and_may_set_the_field(
+    manifest: object, kustomization: object, severity: str
+) -> None:
+    write({"apps/a.yaml": manifest, "flux.yaml": kustomization})
+    assert [finding["severity"] for finding in validate(".")["findings"]] == [severity]
+
+
+@needs_kustomize
+def test_a_patch_reaches_the_bases_of_its_directory() -> None:
+    write({"base/a.yaml": deployment(-1), "base/kustomization.yaml": {"resources": ["a.yaml"]}})
+    write({"apps/kustomization.yaml": {"resources": ["../base"], "namePrefix": "prod-"}})
+    write({"flux.yaml": patching("replicas", name="a")})
+    assert (fields("."), fields(".", severity="warning")) == ([], ["spec.replicas"])
+
+
 @needs_helm
 @pytest.mark.parametrize("deployer", [helm_release(values={"port": 80}), application()])
 def test_a_chart_may_get_its_values_from_flux_or_argo_cd(deployer: object) -> None:

@@ -8,13 +8,17 @@ once Flux or Argo CD has added values or patches, so an error in that file may b
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from pathlib import PurePosixPath
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
-from crdkit.checkers.manifests.identity import GroupKind, group_kind
+from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.files import absolute
+from crdkit.checkers.manifests.identity import GroupKind, group_kind, object_key
 
 KUSTOMIZATION: Final = GroupKind("kustomize.toolkit.fluxcd.io", "Kustomization")
 HELM_RELEASE: Final = GroupKind("helm.toolkit.fluxcd.io", "HelmRelease")
@@ -23,7 +27,7 @@ _APPLICATION_SET: Final = GroupKind("argoproj.io", "ApplicationSet")
 _HELM_CHART: Final = GroupKind("source.toolkit.fluxcd.io", "HelmChart")
 ANY_CHART: Final = "*"
 KINDS: Final = (KUSTOMIZATION, HELM_RELEASE, APPLICATION, _APPLICATION_SET)
-_WORD: Final = re.compile(r"[A-Za-z]\w*+")
+_KIND: Final = re.compile(r"\bkind\W++(\w++)")
 
 
 def deploys_others(manifest: JsonObject) -> bool:
@@ -49,17 +53,58 @@ def chart_names(manifest: JsonObject) -> set[str]:
     return {PurePosixPath(text).name for text in named if text}
 
 
-def patch_words(manifest: JsonObject) -> list[set[str]]:
-    """Return the words in each patch that a Flux or Argo CD object applies to what it deploys, with its target.
+class Patch(NamedTuple):
+    """A change that Flux or Argo CD makes to some of the objects that it deploys. An empty field matches any object."""
 
-    A patch that has the words ``Deployment`` and ``replicas`` may set that field of a Deployment. It is not parsed,
-    since it can be a JSON Patch or a strategic merge patch, and can itself add patches to a Kustomization.
-    """
+    text: str | None
+    """The patch as it is written, or None for a component, whose patches are not read."""
+    directory: str = ""
+    kind: str = ""
+    name: str = ""
+
+    def may_select(self, document: Document) -> bool:
+        """Return whether the patch may apply to an object. A kustomization may have added a prefix to its name."""
+        key = object_key(document.value)
+        # The directory is relative to the root of a source, which need not be that of the checkout.
+        places = [absolute(place.rpartition(":")[2]) for place in (document.file, document.origin.overlay.path)]
+        is_inside = any(self.directory in f"{place.as_posix()}/" for place in places)
+        return is_inside and self.kind in ("", key.group_kind.kind) and self.name in key.name
+
+    def may_set(self, field: str, *, is_missing: bool) -> bool:
+        """Return whether the patch may correct a field that has a wrong value, or that refers to something missing."""
+        if self.text is None:
+            return is_missing
+        # A strategic merge patch has a name only to find an object or a list item. A JSON Patch can change one.
+        start = "/" if field == "name" and not is_missing else r"\b"
+        return bool(field and re.search(rf"{start}{re.escape(field)}\b", self.text))
+
+
+def patches(manifest: JsonObject) -> Iterator[Patch]:
+    """Yield the changes that a Flux or Argo CD object makes to what it deploys."""
     if not deploys_others(manifest):
-        return []
-    words: dict[paths.FieldPath, set[str]] = {}
-    for path, value in paths.scalars(manifest):
-        if "patches" in path:
-            entry = paths.FieldPath(path[: list(path).index("patches") + 2])
-            words.setdefault(entry, set()).update(_WORD.findall(str(value)))
-    return list(words.values())
+        return
+    spec = mapping_at(manifest, "spec")
+    source = string_at(spec, "path") or string_at(spec, "source", "path") or string_at(spec, "chart", "spec", "chart")
+    path = PurePosixPath("/", _literal(source))
+    directory = f"{path}/" if path.name else ""
+    if group_kind(manifest) == KUSTOMIZATION and spec.get("components"):
+        yield Patch(None, directory)
+    if group_kind(manifest) == KUSTOMIZATION and spec.get("targetNamespace"):
+        yield Patch("namespace", directory)
+    for place, entry in paths.walk(spec):
+        text = string_at(entry, "patch")
+        if not text or "patches" not in place:
+            continue
+        if target := mapping_at(entry, "target"):
+            yield Patch(text, directory, _literal(string_at(target, "kind")), _literal(string_at(target, "name")))
+        else:
+            for document in documents.objects(documents.parse(text.encode(), "")):
+                key = object_key(document.value)
+                yield Patch(text, directory, key.group_kind.kind, _literal(key.name))
+        if "patches" in text:  # It adds patches to other Kustomizations, which have their own directories.
+            yield from (Patch(text, kind=kind) for kind in _KIND.findall(text))
+
+
+def _literal(text: str) -> str:
+    """Return a name or a path, or "" if it is a regular expression or has a variable."""
+    return text if re.fullmatch(r"[\w./-]*+", text) else ""

@@ -19,6 +19,7 @@ from crdkit.apimachinery.meta.paths import FieldPath, scalars
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, says_rules_were_skipped
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.gitops import Patch
 from crdkit.checkers.manifests.origin import Assumption
 from crdkit.checkers.manifests.renderers import other_tools
 from crdkit.checkers.report.findings import Finding, Severity
@@ -58,17 +59,16 @@ async def uncertain_errors(
     return uncertain
 
 
-def patched_errors(
-    step: Step, result: ValidationResult, patches: Sequence[set[str]]
-) -> dict[ValidationError, Unchecked]:
-    """Return the errors that Flux or Argo CD may correct, since a patch names both the object's kind and the field.
+def patched_errors(step: Step, result: ValidationResult, patches: Sequence[Patch]) -> dict[ValidationError, Unchecked]:
+    """Return the errors that Flux or Argo CD may correct, since a patch may select the object and set the field.
 
-    For example, a Kustomization may give all HelmReleases their ``interval``. ``patches`` has the words in each patch.
+    For example, a Kustomization may give all HelmReleases their ``interval``.
     """
     uncertain = {}
     for error in result.errors:
         field = next((key for key in reversed(error.path) if isinstance(key, str)), "")
-        if any({step.key.group_kind.kind, field} <= words for words in patches):
+        is_missing = error.reason in (ErrorKind.REQUIRED.reason, ErrorKind.NOT_FOUND.reason)
+        if any(patch.may_set(field, is_missing=is_missing) and patch.may_select(step.document) for patch in patches):
             uncertain[error] = Unchecked(Reason.NEEDS_RENDERER, f"a patch may change {field}")
     return uncertain
 

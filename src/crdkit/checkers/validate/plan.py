@@ -145,8 +145,8 @@ class Plan:
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
         written = [document.value for document in objects(inputs) if not document.origin.is_stream]
-        self.patches = [words for manifest in written for words in gitops.patch_words(manifest)]
-        """The words in each patch that Flux or Argo CD would apply to some files of the input."""
+        self.patches = [patch for manifest in written for patch in gitops.patches(manifest)]
+        """The patches that Flux or Argo CD would apply to some files of the input."""
         self._learn_kinds(_values([*against, *inputs]))
         items = [(Role.CHECKED, item) for item in inputs]
         items += [(Role.EXISTING, item) for item in against]
