@@ -278,6 +278,24 @@ def test_placeholder_cannot_replace_the_certificate_of_a_crd(each_helm: Path, is
     assert_agreement(each_helm, error)
 
 
+def test_object_that_lookup_may_leave_out_is_uncertain(each_helm: Path) -> None:
+    prepare(Case([], [config_map("a"), config_map("b")], [config_map("b")]), each_helm)
+    template = '{{ if not (lookup "v1" "ConfigMap" "default" "a") }}\n' + stream(config_map("a")) + "{{ end }}"
+    write({"chart/templates/lookup.yaml": template})
+    report = validate("chart", "--against=cluster:")
+    assert report["errors"] == ["chart/templates/a.yaml"]
+    assert ["what lookup finds" in finding["message"] for finding in report["findings"]] == [False, True]
+
+
+@pytest.mark.parametrize("each_helm", [HELM_4], indirect=True)
+def test_conflict_in_a_secret_that_lookup_may_fill_is_uncertain(each_helm: Path) -> None:
+    secret = obj("Secret", "a", data={"a": "YQ=="})
+    prepare(Case([secret], ['patch secret a -p {"data":{"a":"Yg=="}}'], [secret]), each_helm)
+    assert validate("chart", "--against=cluster:")["errors"] == ["chart/templates/a.yaml"]
+    write({"chart/templates/_a.tpl": '{{ define "a" }}{{ lookup "v1" "Secret" "default" "a" }}{{ end }}'})
+    assert [finding["severity"] for finding in validate("chart", "--against=cluster:")["findings"]] == ["warning"]
+
+
 def test_ownership_can_be_taken(each_helm: Path) -> None:
     prepare(CASES["install-over-an-object"], each_helm)
     assert_agreement(each_helm, "", ["--helm-option=--take-ownership"], ["--take-ownership"])

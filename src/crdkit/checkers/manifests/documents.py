@@ -114,6 +114,8 @@ class Document:
     """The guesses, such as made-up Helm values, that may give the object errors which the deployed one lacks."""
     is_create_only: bool = False
     """Whether the object is only ever created, and never updated, like the CRDs in a chart's ``crds``."""
+    may_use_lookup: bool = False
+    """Whether Helm's ``lookup`` may change the object or leave it out. It is set only for an update."""
     release_digest: bytes = b""
     """A hash of the chart and the values that the object was rendered with. It is set only for a comparison."""
     release_namespace: str = ""

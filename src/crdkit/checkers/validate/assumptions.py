@@ -46,6 +46,9 @@ async def uncertain_errors(
         as_create = await sender.validate(step._replace(previous=None))
         caused_by_change = [error for error in result.errors if error not in as_create.result.errors]
     uncertain: dict[ValidationError, Unchecked] = {}
+    if document.may_use_lookup:  # The chart may copy the existing object's values, or leave that object alone.
+        collisions = [error for error in errors if error.reason in ("AlreadyExists", "Conflict")]
+        uncertain = dict.fromkeys(collisions, Unchecked(Reason.NEEDS_CLUSTER, "what lookup finds"))
     for assumption in _assumptions(document):
         shared = set()
         if assumption.alternative is not None:

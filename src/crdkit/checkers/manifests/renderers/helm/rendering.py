@@ -316,8 +316,11 @@ class HelmRun:
             values = {object_key(document.value): document.value for document in upgraded}
             only_installed = [item for item in installed if values.get(object_key(item.value)) != item.value]
             objects = [*(replace(document, is_create_only=True) for document in only_installed), *upgraded]
-        if alternatives.LOOKUP.search(self._chart.templates):  # Charts use lookup to keep a generated password.
+        if alternatives.LOOKUP.search(self._chart.templates):
             for document in objects:
-                if document.value.get("kind") == "Secret" and document.value.get("immutable") is True:
-                    document.is_create_only = True
+                # Charts use lookup to keep a generated password, often through a named template.
+                is_secret = document.value.get("kind") == "Secret"
+                text = command.package.get(document.template, b"")
+                document.may_use_lookup = is_secret or bool(alternatives.LOOKUP.search(text))
+                document.is_create_only |= is_secret and document.value.get("immutable") is True
         return objects
