@@ -307,6 +307,18 @@ def test_ownership_does_not_matter_to_other_tools(each_helm: Path, option: str) 
     assert validate("chart", "--against=cluster:", option)["findings"] == []
 
 
+def test_release_is_in_the_namespace_of_the_context(
+    each_helm: Path, apiserver: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    write({"kubeconfig": Path(apiserver.kubeconfig).read_text()})
+    monkeypatch.setenv("KUBECONFIG", str(Path("kubeconfig").absolute()))
+    kubectl("create namespace shop")
+    kubectl("config set-context --current --namespace=shop")
+    prepare(CASES["shorter-selector"], each_helm)
+    assert validate("chart", "--against=cluster:", "--helm-option=--namespace=default")["findings"] == []
+    assert_agreement(each_helm, "immutable")
+
+
 def test_missing_release_name_gets_a_hint(each_helm: Path) -> None:
     write_chart([config_map("{{ .Release.Name }}-a")])
     assert "--name-template" in validate("chart", "--against=cluster:")["hints"][0]

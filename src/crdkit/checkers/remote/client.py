@@ -41,6 +41,8 @@ class Client:
 
     def __init__(self, context: Context) -> None:
         self._context = context
+        self.namespace = context.namespace
+        """The namespace of the kubeconfig context, or "" if it has none."""
         self._lock = threading.Lock()
         self._credentials: Credentials | None = None
         self._http: dict[bytes, httpx2.Client] = {}

@@ -81,6 +81,7 @@ class Context:
     cluster: Cluster
     user: User
     impersonation: Impersonation
+    namespace: str
 
 
 class _Settings:
@@ -141,7 +142,7 @@ def load_context(paths: Sequence[Path], context_name: str | None = None) -> Cont
         context = _find(files, "context", name)
         cluster = _find(files, "cluster", context.get("cluster"))
         user = _find(files, "user", context.get("user")) if context.get("user") else _Settings({}, Path())
-        return Context(name, _cluster(cluster), _user(user), _impersonation(user))
+        return Context(name, _cluster(cluster), _user(user), _impersonation(user), context.get("namespace"))
     except (TypeError, ValueError) as error:
         raise ConfigError(f"cannot use context {name!r}: {error}") from error
 

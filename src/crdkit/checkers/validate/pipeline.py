@@ -46,6 +46,8 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
     Raises `NoInput` if a path or another source cannot be read.
     """
     clusters = [source for source in options.against if source.startswith(sources.CLUSTER)]
+    if clusters:
+        options = _with_context_namespace(options, clusters[0])
     library = CRDLibrary([*options.crds, *clusters], options.reading)
     reports = {}
     for kube, current, existing in _rendered(options, clusters, library, progress):
@@ -64,6 +66,15 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
     if options.fail_on_unchecked:
         combined.findings += combined.unchecked_errors()
     return combined
+
+
+def _with_context_namespace(options: Options, cluster: str) -> Options:
+    """Return the options with the namespace of a kubeconfig context as the default for releases, as in Helm."""
+    with sources.connect(cluster, "objects") as client:
+        default = [f"--namespace={client.namespace}"] if client.namespace else []
+    helm_option = (*default, *options.reading.helm_option)
+    reading = replace(options.reading, helm_option=helm_option)
+    return replace(options, reading=reading, settings=replace(options.settings, helm_option=helm_option))
 
 
 def _rendered(
