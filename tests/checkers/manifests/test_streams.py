@@ -54,9 +54,9 @@ def test_an_empty_stream_is_no_input(text: str) -> None:
 
 
 def test_several_documents_must_end_with_a_newline() -> None:
-    with pytest.raises(NoInput, match="<stdin>:3: the stream does not end with a newline"):
-        list(documents.parsed(read("---\nkind: ConfigMap\napiVersion: v")))
-    assert len(read('{"kind": "ConfigMap"}')) == len(read("kind: ConfigMap")) == 1
+    with pytest.raises(NoInput, match="<stdin> does not end with a newline"):
+        read("kind: Secret\n---\nkind: ConfigMap\napiVersion: v")
+    assert len(read('{"kind": "ConfigMap"}')) == len(read("kind: ConfigMap")) == len(read("---\nkind: Secret")) == 1
 
 
 @pytest.mark.parametrize(

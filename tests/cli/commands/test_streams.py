@@ -79,11 +79,11 @@ def test_an_object_that_two_sources_define_is_reported() -> None:
     )
 
 
-@pytest.mark.parametrize(("text", "status"), [("", 2), (stream(make_crd())[:-1], 1)], ids=["empty", "cut off"])
-def test_a_broken_stream_fails_although_the_other_input_is_valid(text: str, status: int) -> None:
+@pytest.mark.parametrize("text", ["", stream(config_map("a"), make_crd())[:-1]], ids=["empty", "cut off"])
+def test_a_broken_stream_fails_although_the_other_input_is_valid(text: str) -> None:
     write({"crd.yaml": make_crd()})
-    assert crdkit("validate", "crd.yaml", "-", stdin=text).exit_code == status
-    assert crdkit("validate", "crd.yaml", "--against", "-", stdin=text).exit_code == status
+    assert crdkit("validate", "crd.yaml", "-", "--write-baseline=baseline.json", stdin=text).exit_code == 2
+    assert crdkit("validate", "crd.yaml", "--against", "-", stdin=text).exit_code == 2
     assert crdkit("diff", "-", "crd.yaml", stdin=text).exit_code == 2
     assert crdkit("diff", "crd.yaml", "-", stdin=text).exit_code == 2
 

@@ -15,7 +15,7 @@ from typing import Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, gitops
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import display_name, group_kind
 from crdkit.checkers.manifests.origin import Origin
 
@@ -26,18 +26,16 @@ _KUSTOMIZE_SOURCE: Final = re.compile(r"^(?:path|configuredIn): (.++)", re.MULTI
 
 
 def read(name: str, content: bytes, parsed: Sequence[Input]) -> list[Input]:
-    """Return the ``parsed`` documents of a stream with their sources, and an error if its content is cut off.
+    """Return the ``parsed`` documents of a stream with their sources.
 
-    Raises `NoInput` if the stream has no document. One that is cut off between two lines cannot be recognized here.
+    Raises `NoInput` if the stream has no document, or is cut off. A cut between two lines cannot be recognized here.
     """
     if not parsed:
         raise NoInput(f"{name} is empty; {_ADVICE}")
-    inputs = documents.changed(parsed, _with_marks)
     # Renderers end their YAML with a newline. JSON need not, nor a single document that somebody has typed.
-    if not content.endswith(b"\n") and documents.SEPARATOR.search(content):
-        message = f"the stream does not end with a newline; {_ADVICE}"
-        inputs.append(Input(name, DocumentError(message, content.count(b"\n") + 1)))
-    return inputs
+    if not content.endswith(b"\n") and documents.SEPARATOR.search(content.lstrip().removeprefix(b"---")):
+        raise NoInput(f"{name} does not end with a newline; {_ADVICE}")
+    return documents.changed(parsed, _with_marks)
 
 
 def _with_marks(document: Document) -> Document:
