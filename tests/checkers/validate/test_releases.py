@@ -221,6 +221,19 @@ class TestOptionsOfHelm4:
         prepare(CASES["scale"], each_helm)
         assert_agreement(each_helm, "", ["--force-conflicts"], ["--force-conflicts"])
 
+    @pytest.mark.parametrize(
+        ("installed_with", "flag", "error"),
+        [
+            ("--server-side=true", "--force-conflicts", ""),
+            ("--server-side=true", "--force-conflicts=false", "conflict"),
+            ("--server-side=true", "--server-side=false", ""),
+            ("--server-side=false", "--server-side=true", "conflict"),
+        ],
+    )
+    def test_helms_own_flags_count(self, each_helm: Path, installed_with: str, flag: str, error: str) -> None:
+        prepare(CASES["scale"], each_helm, installed_with)
+        assert_agreement(each_helm, error, [f"--helm-option={flag}"], [flag])
+
     def test_server_side_apply_does_not_conflict_with_helm(self, each_helm: Path) -> None:
         prepare(CASES["new-image"], each_helm)
         assert_agreement(each_helm, "", ["--method=server-side"], ["--server-side=true"])

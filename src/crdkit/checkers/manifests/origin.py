@@ -45,7 +45,7 @@ class Origin(NamedTuple):
     overlay: Overlay = NO_OVERLAY
     tool: Tool = Tool.UNKNOWN
     is_server_side: bool = False
-    """Whether the tool is Helm 4, which uses server-side apply."""
+    """Whether the tool uses server-side apply, as Helm 4 does by default."""
     is_stream: bool = False
     """Whether the object comes from a pipe, and so has been rendered already."""
 

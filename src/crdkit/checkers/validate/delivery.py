@@ -14,6 +14,7 @@ from crdkit.checkers.dry_run.result import ValidationError, error_at
 from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.renderers.helm.flags import boolean_in
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import releases, updates
 from crdkit.checkers.validate.plan import Step
@@ -65,14 +66,16 @@ def is_sent_by_helm(document: Document, settings: Settings) -> bool:
     return document.origin.tool is Tool.HELM and not (is_other_manager or is_kubectl)
 
 
-def in_release(document: Document, old: Document | None, release: Release, chosen: DeployClient) -> DeployClient:
+def in_release(document: Document, old: Document | None, release: Release, settings: Settings) -> DeployClient:
     """Return how Helm sends an object to a cluster. ``--method server-side`` stands for its ``--server-side=true``."""
+    chosen = settings.deployer
     is_hook = bool(hooks.events(document))
     is_automatic = document.origin.is_server_side and not release.is_client_side
     if not string_at(document.value, "metadata", "name"):
         return DeployClient(Method.CREATE, releases.FIELD_MANAGER)
-    if is_automatic or chosen.method is Method.SERVER_SIDE:
-        return DeployClient(Method.SERVER_SIDE, releases.FIELD_MANAGER, chosen.force_conflicts and not is_hook)
+    if is_automatic or chosen.method is Method.SERVER_SIDE or boolean_in(settings.helm_option, "--server-side"):
+        is_forced = chosen.force_conflicts or boolean_in(settings.helm_option, "--force-conflicts")
+        return DeployClient(Method.SERVER_SIDE, releases.FIELD_MANAGER, bool(is_forced) and not is_hook)
     if is_hook and old:
         return DeployClient(Method.CREATE, releases.FIELD_MANAGER)
     recorded = release.recorded(old.value) if old else None

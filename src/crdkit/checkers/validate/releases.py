@@ -26,7 +26,7 @@ from crdkit.checkers.dry_run.result import ValidationError, error_at
 from crdkit.checkers.manifests import documents, hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, object_key
-from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
+from crdkit.checkers.manifests.renderers.helm.flags import boolean_in, namespace_in
 from crdkit.checkers.manifests.renderers.helm.installed_crds import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 
 FIELD_MANAGER: Final = "helm"
@@ -111,7 +111,7 @@ def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option
     )
     new_key = ReleaseKey(namespace or DEFAULT_NAMESPACE, name or DEFAULT_NAME)
     key = max(counts, key=counts.__getitem__, default=new_key)
-    takes_ownership = not {"--take-ownership", "--take-ownership=true"}.isdisjoint(helm_option)
+    takes_ownership = bool(boolean_in(helm_option, "--take-ownership"))
     if revision := _current_revision(key, exported):
         parsed = documents.parse(string_at(revision, "manifest").encode(), "")
         manifests = [document.value for document in documents.objects(parsed)]

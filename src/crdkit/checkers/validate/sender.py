@@ -64,7 +64,7 @@ class Sender:
         if step.role is Role.CONTEXT and not is_live:
             return DEFAULT_DEPLOYER
         if release := self._release_of(step):
-            return delivery.in_release(step.document, old, release, self._settings.deployer)
+            return delivery.in_release(step.document, old, release, self._settings)
         return self._settings.deployer if is_live else delivery.of(step.document, self._settings.deployer)
 
     def keeps_old_version(self, step: Step) -> bool:

@@ -74,7 +74,8 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
     label = f"{tree.name(directory)} with {names}" if paths else tree.name(directory)
     origin = Origin(label, tree.overlay(directory)._replace(variant=names), Tool.CHART)
     if tree.options.is_validation and not uses_gitops:
-        origin = origin._replace(tool=Tool.HELM, is_server_side=template.version_numbers(tree) >= (4, 0))
+        is_allowed = flags.boolean_in(tree.options.helm_option, "--server-side") is not False
+        origin = origin._replace(tool=Tool.HELM, is_server_side=is_allowed and template.version_numbers(tree) >= (4, 0))
     release = _release(tree, chart, value_set, origin.tool)
     # Read the chart and find Helm before any process is forked.
     schemas.prepared(tree, chart)

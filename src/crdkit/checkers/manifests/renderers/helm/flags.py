@@ -34,6 +34,12 @@ def separate(arguments: Sequence[str]) -> Flags:
     return flags
 
 
+def boolean_in(arguments: Sequence[str], flag: str) -> bool | None:
+    """Return the last value that some arguments give a Boolean flag, or None if they lack the flag."""
+    values = [argument.partition("=")[2] for argument in arguments if argument.partition("=")[0] == flag]
+    return values[-1].lower() in ("", "1", "t", "true") if values else None
+
+
 def namespace_in(arguments: Sequence[str]) -> str:
     """Return the last namespace that some arguments for ``helm template`` name, or "" if they name none."""
     namespace = ""
