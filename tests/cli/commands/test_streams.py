@@ -61,9 +61,17 @@ def test_a_placeholder_is_an_unknown_value_that_hides_no_other_error(manifest: d
     report = json.loads(crdkit("validate", "-", "-o", "json", stdin=stream(manifest)).stdout)
     assert report["findings"] == []
     assert ["a placeholder for a secret" in entry["reason"] for entry in report["unchecked"]] == [True]
+    write({"old.yaml": manifest})
+    assert "warning:" not in crdkit("validate", "-", "--against=old.yaml", stdin=stream(manifest)).stdout
     manifest = manifest | {"metadata": manifest["metadata"] | {"labels": {"a": "b c"}}}
     report = json.loads(crdkit("validate", "-", "-o", "json", stdin=stream(manifest)).stdout)
     assert [finding["field"] for finding in report["findings"]] == ["metadata.labels"]
+
+
+def test_an_old_object_with_a_placeholder_is_updated() -> None:
+    write({"old.yaml": deployment("..PLACEHOLDER_REPLICAS..")})
+    changed = deployment("..PLACEHOLDER_REPLICAS..", "other")
+    assert "immutable" in crdkit("validate", "-", "--against=old.yaml", stdin=stream(changed)).stdout
 
 
 @pytest.mark.parametrize("manifest", [ingress("Web...PLACEHOLDER"), ingress(CIPHERTEXT), pull_secret("YQ==")])

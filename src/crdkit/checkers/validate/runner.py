@@ -5,7 +5,7 @@ policies. Context is stored, and all other objects are dry runs. A step for an o
 stored (`Runner._add_existing`). This is what happens to a manifest of the input (`Runner._check`):
 
 1. `_skip_reason`: it is skipped if it cannot be checked, for example because its CRD is missing.
-2. `_prepared`: if it is an update, the variables in the old manifest get values.
+2. `_prepared`: if it is an update, the unknown values in the old manifest get guesses.
 3. `Sender.validate`: it is sent as its deploy tool would send it, with guesses for its unknown values.
 4. `assumptions.uncertain_errors`: the errors that may be due to an assumption of crdkit's are picked out.
 5. `_add_findings` and `_add_advice`: the response becomes findings, in which the uncertain errors are warnings.
@@ -143,9 +143,11 @@ class Runner:
         return cause
 
     async def _prepared(self, step: Step) -> Step:
-        """Return a step with a guess for each variable in its old manifest, which could not be stored otherwise."""
+        """Return a step with guesses for unknown values in its old manifest, which could not be stored otherwise."""
         previous = step.previous
-        if not (previous and (previous.unresolved or variables.may_have_variables(previous))):
+        if previous is None or secrets.is_encrypted(previous.value):
+            return step
+        if not (previous.unresolved or variables.may_have_variables(previous) or secrets.hidden_values(previous)):
             return step
         as_create = await self._sender.validate(step._replace(document=previous, previous=None))
         return step._replace(previous=replace(previous, value=as_create.guessed or previous.value))

@@ -58,7 +58,7 @@ async def _check_with_secrets(document: Document, target: guesses.Target) -> Out
         result = replace(result, warnings=[warning for warning in result.warnings if isinstance(warning, UnknownField)])
     state = "encrypted with SOPS" if secrets.is_encrypted(document.value) else "a placeholder for a secret"
     fields = ", ".join(map(format_path, search.fields)) or "keys"
-    return Outcome(result, Unchecked(Reason.NEEDS_CLUSTER, f"{state}: {fields}"))
+    return Outcome(result, Unchecked(Reason.NEEDS_CLUSTER, f"{state}: {fields}"), guessed=search.guessed)
 
 
 async def _check_unresolved(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
