@@ -332,6 +332,15 @@ def test_release_is_in_the_namespace_of_the_context(
     assert_agreement(each_helm, "immutable")
 
 
+def test_a_policy_cannot_print_the_record_of_a_release(each_helm: Path) -> None:
+    validation = {"expression": "false", "messageExpression": "'printed: ' + params.type"}
+    rules, binding = policy(validation, paramKind={"apiVersion": "v1", "kind": "Secret"})
+    reference = {"name": "sh.helm.release.v1.web.v1", "namespace": "default", "parameterNotFoundAction": "Deny"}
+    prepare(Case([deployment()], [], [deployment(2), rules, with_spec(binding, paramRef=reference)]), each_helm)
+    output = crdkit("validate", "chart", "--against=cluster:").stdout
+    assert ("printed" in output, "no params found" in output) == (False, True)
+
+
 def test_missing_release_name_gets_a_hint(each_helm: Path) -> None:
     write_chart([config_map("{{ .Release.Name }}-a")])
     assert "--name-template" in validate("chart", "--against=cluster:")["hints"][0]

@@ -33,6 +33,7 @@ from crdkit.checkers.manifests.identity import (
 from crdkit.checkers.manifests.origin import Overlay, Tool
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.checkers.responses.results import parse_finding
+from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 
 
@@ -160,10 +161,12 @@ class Plan:
                 steps.append(self._step(document, role, file, number))
             else:
                 self.parse_errors.append(parse_finding(Subject(file, number), document))
-        self.steps = in_order(_params_first(steps))
         old = [step for step in steps if len(inputs) <= step.subject.number < len(inputs) + len(against)]
         self.exported = {step.key: step.document.value for step in old if step.document.is_exported}
         """The objects of ``against`` that come from a cluster."""
+        # Helm's records are never stored, so that no policy of the input can print them.
+        records = {step.subject for step in old if releases.is_record(step.document.value)}
+        self.steps = in_order(_params_first([step for step in steps if step.subject not in records]))
 
     def _learn_kinds(self, manifests: Iterable[JsonObject]) -> None:
         """Record the apiVersions and the scope of the kind that each CRD among some manifests defines."""

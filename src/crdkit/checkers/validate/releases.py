@@ -92,6 +92,11 @@ def is_member(document: Document) -> bool:
     return not (hooks.events(document) or document.is_in_crds_directory)
 
 
+def is_record(obj: JsonObject) -> bool:
+    """Return whether an object is a Secret in which Helm records a revision, with all its values and manifests."""
+    return obj.get("type") == "helm.sh/release.v1"
+
+
 def key_of(live: JsonObject) -> ReleaseKey | None:
     """Return the release that the annotations of an object name, or None if they name none."""
     annotations = mapping_at(live, "metadata", "annotations")
@@ -126,8 +131,8 @@ def _current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonOb
     secrets = {}
     for obj in exported:
         labels = mapping_at(obj, "metadata", "labels")
-        is_record = obj.get("type") == "helm.sh/release.v1" and labels.get("status") in ("deployed", "failed")
-        if is_record and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
+        is_usable = is_record(obj) and labels.get("status") in ("deployed", "failed")
+        if is_usable and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
             secrets[labels["status"] == "deployed", string_at(labels, "version").zfill(20)] = obj
     if not secrets:
         return None
