@@ -61,6 +61,12 @@ def test_url_on_the_command_line(url: str, option: str, name: str) -> None:
     assert PASSWORD not in output
 
 
+@pytest.mark.parametrize("character", "/#?")
+def test_malformed_url(character: str) -> None:
+    output = printed(f"http://user:{PASSWORD}{character}a@localhost/a.yaml")
+    assert ("the URL is malformed" in output, PASSWORD in output) == (True, False)
+
+
 def test_url_that_the_fixture_cannot_read(url: str, apiserver: Server) -> None:
     with pytest.raises(ManifestError, match=r"cannot read http://\*\*\*@127"):
         apiserver.apply(f"{url}/missing.yaml")

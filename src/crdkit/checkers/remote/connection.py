@@ -59,7 +59,9 @@ def http_client(context: Context, certificate: bytes) -> httpx2.Client:
             timeout=_TIMEOUT_SECONDS,
             trust_env=False,
         )
-    except (OSError, ValueError, httpx2.InvalidURL) as error:
+    except httpx2.InvalidURL:  # The message may quote part of a password as the port.
+        raise ConfigError(f"cannot use context {context.name!r}: the URL of its server or proxy is malformed") from None
+    except (OSError, ValueError) as error:
         raise ConfigError(f"cannot use context {context.name!r}: {error}") from error
 
 
