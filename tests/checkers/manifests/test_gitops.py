@@ -12,22 +12,33 @@ from tests.support.checkers.repository import flux, obj
 
 
 @pytest.mark.parametrize(
-    ("manifest", "may_install"),
+    ("manifest", "names"),
     [
-        (helm_release(), True),
-        (application(path="charts/c/"), True),
-        (application(path="."), True),
-        (obj("ApplicationSet", "a", "argoproj.io/v1alpha1"), True),
-        (application(path="c/other"), False),
-        (flux("c"), False),
-        (obj("Application", "a", "example.com/v1", spec={"path": "c"}), False),
+        (helm_release(values={"ingress": {"path": "/"}, "chart": "d"}), {"c"}),
+        (obj("HelmChart", "a", "source.toolkit.fluxcd.io/v1", spec={"chart": "./charts/c"}), {"c"}),
+        (application(path="charts/c/", helm={"valuesObject": {"path": "/"}}), {"c"}),
+        (application(path="."), {""}),
+        (application() | {"spec": {"sources": [{"chart": "a"}, {"path": "b"}, {"ref": "values"}]}}, {"a", "b"}),
+        (obj("ApplicationSet", "a", "argoproj.io/v1alpha1"), {gitops.ANY_CHART}),
+        (flux("c"), set()),
+        (obj("Application", "a", "example.com/v1", spec={"source": {"path": "c"}}), set()),
     ],
 )
-def test_an_object_may_install_the_chart_that_it_names(manifest: dict[str, Any], *, may_install: bool) -> None:
-    assert gitops.may_install_chart(manifest, "c") == may_install
+def test_only_the_fields_for_a_chart_name_one(manifest: dict[str, Any], names: set[str]) -> None:
+    assert gitops.chart_names(manifest) == names
 
 
-def test_each_patch_has_its_own_words() -> None:
-    patches = [{"patch": "spec: {interval: 1h}", "target": {"kind": "HelmRelease"}}, {"patch": "kind: Job"}]
-    assert gitops.patch_words(flux("a", patches=patches)) == [{"spec", "interval", "h", "HelmRelease"}, {"kind", "Job"}]
-    assert gitops.patch_words(obj("Other", "a", "example.com/v1", spec={"patches": patches})) == []
+@pytest.mark.parametrize(
+    ("path", "directory"), [("./apps/prod/", "/apps/prod/"), ("./", ""), ("./apps/${cluster}", "")]
+)
+def test_a_patch_is_for_the_directory_of_its_kustomization(path: str, directory: str) -> None:
+    assert list(gitops.patches(flux(path, components=["a"]))) == [gitops.Patch(None, directory)]
+
+
+def test_a_patch_of_a_release_is_for_its_chart() -> None:
+    release = helm_release(postRenderers=[{"kustomize": {"patches": [{"patch": "a", "target": {"kind": "Job"}}]}}])
+    assert list(gitops.patches(release)) == [gitops.Patch("a", "/c/", "Job")]
+
+
+def test_other_kinds_have_no_patches() -> None:
+    assert list(gitops.patches(obj("Other", "a", "example.com/v1", spec={"patches": [{"patch": "kind: Job"}]}))) == []

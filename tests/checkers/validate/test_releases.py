@@ -13,7 +13,7 @@ import pytest
 from crdkit.checkers.validate import releases
 from crdkit.testing import Server
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
-from tests.support.checkers.manifests import policy
+from tests.support.checkers.manifests import ADMISSION, policy
 from tests.support.checkers.repository import config_map, deployment, namespace, obj, stream, write
 from tests.support.checkers.sandbox import each_helm
 from tests.support.cli.commands import crdkit, validate
@@ -24,6 +24,7 @@ pytestmark = [pytest.mark.slow, needs_kubectl]
 
 Manifest = dict[str, Any]
 SCALE = "scale deployment a --replicas=2"
+NO_NAME = "resource name may not be empty"
 RULES = [{"rule": "self.size >= oldSelf.size"}, {"rule": "!has(oldSelf.zone) || has(self.zone)"}]
 SPEC = {
     "type": "object",
@@ -35,6 +36,10 @@ OTHER_CRD = json.loads(json.dumps(make_crd(version(openapi=schema(description="a
 NEW_DESCRIPTION = '[{"op":"add","path":"/spec/versions/0/schema/openAPIV3Schema/description","value":"b"}]'
 FROM_FIELD = deployment(env=[{"name": "A", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}])
 REPEATED_KEY = deployment(env=[{"name": "A", "value": "1"}, {"name": "A", "value": "2"}])
+CLIENT_CONFIG = {"url": "https://localhost:1", "caBundle": "Cg=="}
+WEBHOOK = {"name": "a.b.io", "sideEffects": "None", "admissionReviewVersions": ["v1"], "failurePolicy": "Ignore"}
+WEBHOOKS = obj("ValidatingWebhookConfiguration", "a", ADMISSION, webhooks=[WEBHOOK | {"clientConfig": CLIENT_CONFIG}])
+STRICT_WEBHOOK = '{"webhooks":[{"name":"a.b.io","failurePolicy":"Fail"}]}'
 NEEDS_LABEL = policy({"expression": "has(object.metadata.labels)"})
 
 
@@ -67,6 +72,10 @@ def hook(delete_policy: str) -> Manifest:
     return obj("ConfigMap", "a", metadata={"annotations": annotations})
 
 
+def unnamed(manifest: Manifest) -> Manifest:
+    return manifest | {"metadata": {"generateName": "a-", "annotations": manifest["metadata"].get("annotations")}}
+
+
 class Case(NamedTuple):
     """A release of the ``old`` chart, if any, the ``changes`` that kubectl then makes, and the ``new`` chart."""
 
@@ -94,6 +103,9 @@ CASES = {
         [OTHER_CRD],
         server_side_error="conflict",
     ),
+    "edit-of-a-webhook": Case(
+        [WEBHOOKS], [f"patch validatingwebhookconfiguration a -p {STRICT_WEBHOOK}"], [WEBHOOKS], "", "conflict"
+    ),
     "shorter-selector": Case([with_version_label()], [], [deployment()], "immutable", "immutable"),
     "stale-default": Case(
         [deployment()], [], [with_spec(deployment(), strategy={"type": "Recreate"})], "", "rollingUpdate"
@@ -116,6 +128,10 @@ CASES = {
     "policy-for-an-unchanged-object": Case(
         [deployment()], policy({"expression": "false", "message": "denied"}), [deployment()], "", "denied"
     ),
+    "generated-name": Case([], [], [unnamed(config_map("a"))], NO_NAME, NO_NAME),
+    "generated-name-of-a-recreated-hook": Case([], [], [unnamed(hook("before-hook-creation"))], NO_NAME, NO_NAME),
+    "generated-name-of-a-temporary-hook": Case([], [], [unnamed(hook("hook-succeeded"))], NO_NAME, NO_NAME),
+    "generated-name-of-a-remaining-hook": Case([], [], [unnamed(hook("hook-failed"))], "", NO_NAME),
     "recreated-hook": Case([hook("before-hook-creation")], [], [hook("before-hook-creation")]),
     "remaining-hook": Case(
         [config_map("b")], [config_map("a", a="1")], [config_map("b"), hook("hook-succeeded")], "exists"
@@ -205,6 +221,19 @@ class TestOptionsOfHelm4:
         prepare(CASES["scale"], each_helm)
         assert_agreement(each_helm, "", ["--force-conflicts"], ["--force-conflicts"])
 
+    @pytest.mark.parametrize(
+        ("installed_with", "flag", "error"),
+        [
+            ("--server-side=true", "--force-conflicts", ""),
+            ("--server-side=true", "--force-conflicts=false", "conflict"),
+            ("--server-side=true", "--server-side=false", ""),
+            ("--server-side=false", "--server-side=true", "conflict"),
+        ],
+    )
+    def test_helms_own_flags_count(self, each_helm: Path, installed_with: str, flag: str, error: str) -> None:
+        prepare(CASES["scale"], each_helm, installed_with)
+        assert_agreement(each_helm, error, [f"--helm-option={flag}"], [flag])
+
     def test_server_side_apply_does_not_conflict_with_helm(self, each_helm: Path) -> None:
         prepare(CASES["new-image"], each_helm)
         assert_agreement(each_helm, "", ["--method=server-side"], ["--server-side=true"])
@@ -248,6 +277,38 @@ def test_installed_crd_gets_a_warning_only_if_its_versions_differ(each_helm: Pat
     assert "Helm does not upgrade" in finding["message"]
 
 
+@pytest.mark.parametrize("is_injected", [False, True])
+def test_placeholder_cannot_replace_the_certificate_of_a_crd(each_helm: Path, is_injected: bool) -> None:
+    webhook = {"clientConfig": CLIENT_CONFIG, "conversionReviewVersions": ["v1"]}
+    crd = with_spec(OTHER_CRD, conversion={"strategy": "Webhook", "webhook": webhook})
+    prepare(Case([crd], [], [crd]), each_helm)
+    error = ""
+    if is_injected:
+        bundle = kubectl("config view --raw --flatten -o jsonpath={..certificate-authority-data}")
+        patch = {"spec": {"conversion": {"webhook": {"clientConfig": {"caBundle": bundle}}}}}
+        kubectl("patch crd crontabs.b.com --type=merge -p " + json.dumps(patch).replace(" ", ""))
+        error = "caBundle"
+    assert_agreement(each_helm, error)
+
+
+def test_object_that_lookup_may_leave_out_is_uncertain(each_helm: Path) -> None:
+    prepare(Case([], [config_map("a"), config_map("b")], [config_map("b")]), each_helm)
+    template = '{{ if not (lookup "v1" "ConfigMap" "default" "a") }}\n' + stream(config_map("a")) + "{{ end }}"
+    write({"chart/templates/lookup.yaml": template})
+    report = validate("chart", "--against=cluster:")
+    assert report["errors"] == ["chart/templates/a.yaml"]
+    assert ["what lookup finds" in finding["message"] for finding in report["findings"]] == [False, True]
+
+
+@pytest.mark.parametrize("each_helm", [HELM_4], indirect=True)
+def test_conflict_in_a_secret_that_lookup_may_fill_is_uncertain(each_helm: Path) -> None:
+    secret = obj("Secret", "a", data={"a": "YQ=="})
+    prepare(Case([secret], ['patch secret a -p {"data":{"a":"Yg=="}}'], [secret]), each_helm)
+    assert validate("chart", "--against=cluster:")["errors"] == ["chart/templates/a.yaml"]
+    write({"chart/templates/_a.tpl": '{{ define "a" }}{{ lookup "v1" "Secret" "default" "a" }}{{ end }}'})
+    assert [finding["severity"] for finding in validate("chart", "--against=cluster:")["findings"]] == ["warning"]
+
+
 def test_ownership_can_be_taken(each_helm: Path) -> None:
     prepare(CASES["install-over-an-object"], each_helm)
     assert_agreement(each_helm, "", ["--helm-option=--take-ownership"], ["--take-ownership"])
@@ -257,6 +318,27 @@ def test_ownership_can_be_taken(each_helm: Path) -> None:
 def test_ownership_does_not_matter_to_other_tools(each_helm: Path, option: str) -> None:
     prepare(CASES["install-over-an-object"], each_helm)
     assert validate("chart", "--against=cluster:", option)["findings"] == []
+
+
+def test_release_is_in_the_namespace_of_the_context(
+    each_helm: Path, apiserver: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    write({"kubeconfig": Path(apiserver.kubeconfig).read_text()})
+    monkeypatch.setenv("KUBECONFIG", str(Path("kubeconfig").absolute()))
+    kubectl("create namespace shop")
+    kubectl("config set-context --current --namespace=shop")
+    prepare(CASES["shorter-selector"], each_helm)
+    assert validate("chart", "--against=cluster:", "--helm-option=--namespace=default")["findings"] == []
+    assert_agreement(each_helm, "immutable")
+
+
+def test_a_policy_cannot_print_the_record_of_a_release(each_helm: Path) -> None:
+    validation = {"expression": "false", "messageExpression": "'printed: ' + params.type"}
+    rules, binding = policy(validation, paramKind={"apiVersion": "v1", "kind": "Secret"})
+    reference = {"name": "sh.helm.release.v1.web.v1", "namespace": "default", "parameterNotFoundAction": "Deny"}
+    prepare(Case([deployment()], [], [deployment(2), rules, with_spec(binding, paramRef=reference)]), each_helm)
+    output = crdkit("validate", "chart", "--against=cluster:").stdout
+    assert ("printed" in output, "no params found" in output) == (False, True)
 
 
 def test_missing_release_name_gets_a_hint(each_helm: Path) -> None:

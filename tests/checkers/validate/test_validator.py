@@ -14,7 +14,7 @@ from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
-from tests.support.checkers.manifests import inputs, messages, placed
+from tests.support.checkers.manifests import ADMISSION, inputs, messages, placed
 from tests.support.checkers.repository import obj
 
 OBJECT = """apiVersion: example.com/v1
@@ -142,6 +142,15 @@ def test_conversion_webhook_is_not_needed_within_one_version() -> None:
     report = validate(inputs(crd, crontab(replicas=0, schedule="*")), Settings(), against=inputs(crontab(replicas=0)))
     assert report.findings == []
     assert report.objects[report.checked[1]]["spec"] == {"replicas": 0, "schedule": "*"}
+
+
+@pytest.mark.parametrize("kind", ["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"])
+def test_old_webhook_configuration_is_not_called(kind: str) -> None:
+    rule = {field: ["*"] for field in ("apiGroups", "apiVersions", "operations", "resources")}
+    webhook = {"name": "a.b.io", "sideEffects": "None", "admissionReviewVersions": ["v1"], "rules": [rule]}
+    configuration = obj(kind, "a", ADMISSION, webhooks=[webhook | {"clientConfig": {"url": "https://localhost:1"}}])
+    manifests = inputs(configuration, obj("ConfigMap", "a"))
+    assert validate(manifests, Settings(), against=manifests).findings == []
 
 
 def test_an_object_without_kind_or_version_is_an_error() -> None:
@@ -324,6 +333,13 @@ def test_server_side_apply_removes_what_the_old_manifest_had() -> None:
     settings = Settings(deployer=DeployClient(Method.SERVER_SIDE, "flux"))
     report = validate(inputs(obj("ConfigMap", "a")), settings, against=inputs(obj("ConfigMap", "a", data={"a": "b"})))
     assert ["data" in it for it in report.objects.values()] == [False]
+
+
+@pytest.mark.parametrize("method", [Method.CLIENT_SIDE, Method.SERVER_SIDE])
+@pytest.mark.parametrize("annotations", [{"argocd.argoproj.io/hook": "PreSync"}, {"helm.sh/hook": "pre-install"}, {}])
+def test_only_a_hook_can_be_applied_with_generate_name(method: Method, annotations: dict[str, str]) -> None:
+    value = obj("ConfigMap", "") | {"metadata": {"generateName": "a-", "annotations": annotations}}
+    assert validate(inputs(value), Settings(deployer=DeployClient(method))).has_errors == (not annotations)
 
 
 def test_client_side_apply_accepts_generate_name_beside_a_name() -> None:

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
+from crdkit.checkers.dry_run.result import ValidationError, error_at
 from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.renderers.helm.flags import boolean_in
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import releases, updates
 from crdkit.checkers.validate.plan import Step
@@ -22,12 +27,35 @@ def of(document: Document, chosen: DeployClient) -> DeployClient:
 
     ``chosen`` has ``--method`` and related options, which override Helm's way.
     """
+    if _is_named_by_argo_cd(document):
+        return replace(chosen, method=Method.CREATE)
     if document.origin.tool is not Tool.HELM or chosen != DEFAULT_DEPLOYER:
         return chosen
     method = Method.SERVER_SIDE if document.origin.is_server_side else Method.CREATE_OR_UPDATE
     if not string_at(document.value, "metadata", "name"):  # Only a create supports generateName.
         method = Method.CREATE
     return DeployClient(method, releases.FIELD_MANAGER, force_conflicts=True)
+
+
+def _is_named_by_argo_cd(document: Document) -> bool:
+    """Return whether an object is a hook with ``generateName``, which Argo CD creates whatever its method is."""
+    is_hook = any(string_at(document.value, "metadata", "annotations", name) for name in updates.HOOKS)
+    return is_hook and not string_at(document.value, "metadata", "name")
+
+
+def missing_name_error(document: Document, settings: Settings) -> ValidationError | None:
+    """Return the error with which Helm rejects an object with ``generateName``, or else None.
+
+    Helm gets, applies and deletes objects by name. It needs none only for a hook that it creates and never deletes.
+    """
+    metadata = mapping_at(document.value, "metadata")
+    if metadata.get("name") or not metadata.get("generateName") or not is_sent_by_helm(document, settings):
+        return None
+    is_kept_hook = hooks.events(document) and not (hooks.is_recreated(document) or hooks.is_temporary(document))
+    if is_kept_hook and not document.origin.is_server_side:
+        return None
+    advice = "Helm does not support generateName; use --method client-side if another tool applies the chart"
+    return error_at(METADATA / "generateName", f"resource name may not be empty ({advice})", "BadRequest")
 
 
 def is_sent_by_helm(document: Document, settings: Settings) -> bool:
@@ -38,14 +66,16 @@ def is_sent_by_helm(document: Document, settings: Settings) -> bool:
     return document.origin.tool is Tool.HELM and not (is_other_manager or is_kubectl)
 
 
-def in_release(document: Document, old: Document | None, release: Release, chosen: DeployClient) -> DeployClient:
+def in_release(document: Document, old: Document | None, release: Release, settings: Settings) -> DeployClient:
     """Return how Helm sends an object to a cluster. ``--method server-side`` stands for its ``--server-side=true``."""
+    chosen = settings.deployer
     is_hook = bool(hooks.events(document))
     is_automatic = document.origin.is_server_side and not release.is_client_side
     if not string_at(document.value, "metadata", "name"):
         return DeployClient(Method.CREATE, releases.FIELD_MANAGER)
-    if is_automatic or chosen.method is Method.SERVER_SIDE:
-        return DeployClient(Method.SERVER_SIDE, releases.FIELD_MANAGER, chosen.force_conflicts and not is_hook)
+    if is_automatic or chosen.method is Method.SERVER_SIDE or boolean_in(settings.helm_option, "--server-side"):
+        is_forced = chosen.force_conflicts or boolean_in(settings.helm_option, "--force-conflicts")
+        return DeployClient(Method.SERVER_SIDE, releases.FIELD_MANAGER, bool(is_forced) and not is_hook)
     if is_hook and old:
         return DeployClient(Method.CREATE, releases.FIELD_MANAGER)
     recorded = release.recorded(old.value) if old else None

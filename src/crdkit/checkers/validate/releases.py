@@ -26,7 +26,7 @@ from crdkit.checkers.dry_run.result import ValidationError, error_at
 from crdkit.checkers.manifests import documents, hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, object_key
-from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
+from crdkit.checkers.manifests.renderers.helm.flags import boolean_in, namespace_in
 from crdkit.checkers.manifests.renderers.helm.installed_crds import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 
 FIELD_MANAGER: Final = "helm"
@@ -92,6 +92,11 @@ def is_member(document: Document) -> bool:
     return not (hooks.events(document) or document.is_in_crds_directory)
 
 
+def is_record(obj: JsonObject) -> bool:
+    """Return whether an object is a Secret in which Helm records a revision, with all its values and manifests."""
+    return obj.get("type") == "helm.sh/release.v1"
+
+
 def key_of(live: JsonObject) -> ReleaseKey | None:
     """Return the release that the annotations of an object name, or None if they name none."""
     annotations = mapping_at(live, "metadata", "annotations")
@@ -111,7 +116,7 @@ def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option
     )
     new_key = ReleaseKey(namespace or DEFAULT_NAMESPACE, name or DEFAULT_NAME)
     key = max(counts, key=counts.__getitem__, default=new_key)
-    takes_ownership = not {"--take-ownership", "--take-ownership=true"}.isdisjoint(helm_option)
+    takes_ownership = bool(boolean_in(helm_option, "--take-ownership"))
     if revision := _current_revision(key, exported):
         parsed = documents.parse(string_at(revision, "manifest").encode(), "")
         manifests = [document.value for document in documents.objects(parsed)]
@@ -126,8 +131,8 @@ def _current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonOb
     secrets = {}
     for obj in exported:
         labels = mapping_at(obj, "metadata", "labels")
-        is_record = obj.get("type") == "helm.sh/release.v1" and labels.get("status") in ("deployed", "failed")
-        if is_record and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
+        is_usable = is_record(obj) and labels.get("status") in ("deployed", "failed")
+        if is_usable and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
             secrets[labels["status"] == "deployed", string_at(labels, "version").zfill(20)] = obj
     if not secrets:
         return None

@@ -64,7 +64,7 @@ class Sender:
         if step.role is Role.CONTEXT and not is_live:
             return DEFAULT_DEPLOYER
         if release := self._release_of(step):
-            return delivery.in_release(step.document, old, release, self._settings.deployer)
+            return delivery.in_release(step.document, old, release, self._settings)
         return self._settings.deployer if is_live else delivery.of(step.document, self._settings.deployer)
 
     def keeps_old_version(self, step: Step) -> bool:
@@ -108,13 +108,13 @@ class Sender:
     async def _deliver(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
         """Send a manifest as its deploy tool would, and add the error that Helm itself would raise."""
         release = self._release_of(step)
-        if release is None or not releases.is_member(step.document):
-            return await self._send(step, manifest, store=store)
-        result = await self._send(step, release.with_ownership(manifest), store=store)
-        live = self._plan.exported.get(step.key)
-        if live and not step.document.is_create_only and (error := release.ownership_error(live)):
-            return replace(result, object=None, errors=[error, *result.errors])
-        return result
+        error = delivery.missing_name_error(step.document, self._settings)
+        if release and releases.is_member(step.document):
+            manifest = release.with_ownership(manifest)
+            if (live := self._plan.exported.get(step.key)) and not step.document.is_create_only:
+                error = release.ownership_error(live)
+        result = await self._send(step, manifest, store=store)
+        return replace(result, object=None, errors=[error, *result.errors]) if error else result
 
     async def _send(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
         """Send a manifest with the method and the field manager of its step."""
@@ -132,9 +132,10 @@ class Sender:
         """Send one request, and return the response. After storing a CRD, record whether its kind is served."""
         if resource := self._cluster.find(manifest):
             dry_run = not store or step.is_webhook_configuration
-            result = await self._cluster.apply(
-                resource, crd_cache.without_placeholder_ca(manifest), deployer, dry_run=dry_run
-            )
+            # Helm sends a placeholder even over a certificate that has been injected, which the server may reject.
+            if not (self._release_of(step) and crd_cache.has_certificate(self._plan.exported.get(step.key, {}))):
+                manifest = crd_cache.without_placeholder_ca(manifest)
+            result = await self._cluster.apply(resource, manifest, deployer, dry_run=dry_run)
         else:
             result = unknown_kinds.not_served(manifest, self._plan.kinds, self._settings.kube)
         if store and is_crd(manifest):
@@ -167,8 +168,10 @@ class Sender:
     async def _store_previous(self, step: Step, previous: JsonObject) -> str:
         """Store the old version of an ordinary object. Return why it cannot be stored, or else "".
 
-        The result is also "" if nothing is stored and a warning would not help: the old version is encrypted or is a
-        webhook configuration, which must not be called, or the missing identity or kind is reported elsewhere.
+        The result is also "" if nothing is stored and a warning would not help: the old version is encrypted, or the
+        missing identity or kind is reported elsewhere.
+
+        A webhook configuration is never called: it is stored only for its own update, which is exempt from webhooks.
         """
         new = step.document.value
         old = updates.expanded(previous, new) if self._allows_expansion(previous) else previous
@@ -176,7 +179,7 @@ class Sender:
             return ""
         if (resource := self._cluster.find(old)) is None:
             return unknown_kinds.not_served(old, {}).message
-        if step.is_webhook_configuration or secrets.is_encrypted(old):
+        if secrets.is_encrypted(old):
             return ""
         uses_webhook = self._cluster.uses_conversion_webhook(resource)
         if uses_webhook and old["apiVersion"] != new["apiVersion"]:
