@@ -3,6 +3,7 @@
 import contextlib
 import json
 import sys
+import time
 import urllib.error
 from pathlib import Path
 
@@ -30,6 +31,10 @@ def reconcile(kite):
                 {"status": {"conditions": [condition]}},
                 "merge-patch+json",
             )
+        case "stamp":
+            time.sleep(1.1)
+            status = {"checked": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
+            send("PATCH", "kites", namespace, f"/{name}/status", {"status": status}, "merge-patch+json")
         case "finalizer":
             send("PATCH", "kites", namespace, f"/{name}", {"metadata": {"finalizers": ["a.b/c"]}}, "merge-patch+json")
         case "event":

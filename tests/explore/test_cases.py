@@ -55,7 +55,6 @@ def test_recorded_transcripts(name: str) -> None:
         "throws",
         "undead",
         "echoes",
-        "stamps",
     ],
 )
 def test_new_runs(name: str, tmp_path: Path) -> None:

@@ -84,6 +84,14 @@ def test_a_sample_with_the_name_of_an_earlier_one_is_not_checked() -> None:
     assert "Not checked:\n  kite.yaml:4, since kite.yaml has a sample with the same name." in result.stdout
 
 
+def test_a_timestamp_that_changes_once_a_second_is_an_error() -> None:
+    arguments = ["crd.yaml", "kite.yaml", "--only=reference", "--recovery-timeout=10s", "--", *OPERATOR, "stamp"]
+    command = [sys.executable, "-m", "crdkit", "explore", *arguments]  # The shortened periods would miss it.
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == 1, result.stderr
+    assert "Error 1: In a fresh install, the operator never stops writing Kite.example.com default/a." in result.stdout
+
+
 def test_a_failed_handler_ends_the_exploration_before_its_retry() -> None:
     operator = [sys.executable, "-m", "kopf", "run", "-A", "--standalone", Path(__file__).with_name("kopf_operator.py")]
     result = run_explore("crd.yaml", "kite.yaml", "--recovery-timeout=1h", "--", *operator)

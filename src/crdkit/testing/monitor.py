@@ -28,8 +28,8 @@ if TYPE_CHECKING:
 class Observation(NamedTuple):
     """The events on a server since the last observation."""
 
-    changes: list[tuple[str, JsonObject | None]]
-    """The storage key and the new content of each object that was written, or None if it was deleted."""
+    changes: list[tuple[float, str, JsonObject | None]]
+    """The Unix time and the storage key of each write, and the object's new content, or None if it was deleted."""
     requests: list[RequestEntry]
     """The requests that clients have completed over the network."""
     is_busy: bool
@@ -83,8 +83,8 @@ class Monitor:
             return entries, has_work or bool(self._backend.in_flight)
 
         entries, is_busy = self._backend.call(take)
-        events = [entry.event for entry in entries if isinstance(entry, Change)]
-        changes = [(event.key, json.decode(event.value) if event.value else None) for event in events]
+        events = [(entry.time, entry.event) for entry in entries if isinstance(entry, Change)]
+        changes = [(time, event.key, json.decode(event.value) if event.value else None) for time, event in events]
         requests = [entry for entry in entries if isinstance(entry, RequestEntry) and entry.origin is Origin.NETWORK]
         return Observation(changes, requests, is_busy)
 

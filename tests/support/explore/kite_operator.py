@@ -148,9 +148,6 @@ def reconcile(kite):
         apply("namespaces", "", "leak", {"apiVersion": "v1", "kind": "Namespace"})
     if "loops" in BUGS and spec["lines"] == 2:
         threading.Timer(0.2, WORK.put, [(namespace, name)]).start()
-    if "stamps" in BUGS and spec["lines"] == 2:
-        time.sleep(1.1 if "checked" in kite.get("status", {}) else 0)
-        status["checked"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     if "destroys" in BUGS and spec["lines"] == 2 and kite["metadata"]["generation"] > 1:
         status["error"] = "failed to recreate the StatefulSet"
         if current:

@@ -273,14 +273,6 @@ CASES = {
         ["error: After an edit of spec.lines, the operator never stops writing ConfigMap default/a"],
         "edits: 1 failed",
     ),
-    # Only a timestamp changes, about once a second.
-    "stamps": Case(
-        "stamps",
-        LINES,
-        ["error: After an edit of spec.lines, the operator never stops writing Kite.example.com default/a"],
-        "edits: 1 failed",
-        ["scenario.yaml", "--recovery-timeout=10s"],
-    ),
     "refuses": Case(
         "refuses",
         LINES,
@@ -347,7 +339,7 @@ CASES = {
     "lamp-correct": lamp(
         "",
         "edits drift neighbors names",
-        "edits: 1 differed, 2 passed; drift: 13 passed; neighbors: 2 passed; names: 4 differed, 1 passed",
+        "edits: 1 differed, 2 passed; drift: 12 passed; neighbors: 2 passed; names: 4 differed, 1 passed",
         "warning: With a guessed value for spec.keySecret, even a fresh install logs an error or creates nothing",
         "warning: If the name of a Lamp has 63 characters with hyphens, a dot or 2 more, ConfigMap default/desk-settings has no counterpart",
     ),

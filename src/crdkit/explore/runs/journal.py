@@ -79,7 +79,7 @@ class Journal:
         self.changes: list[Change] = []
         """The changes of more than timestamps. Those of ignored objects and fields are never recorded."""
         self.latest_changes: deque[Change] = deque(maxlen=_MAX_LATEST_CHANGES)
-        """The last changes, including those of timestamps alone."""
+        """The last changes, including those of timestamps alone. Their times do not depend on that of `update`."""
         self.events: dict[tuple[ObjectKey, str], WarningEvent] = {}
         """The latest warning Event for each object and message."""
         self.output: list[Line] = []
@@ -110,14 +110,14 @@ class Journal:
     def update(self) -> Activity:
         """Take in the latest requests and changes."""
         observation = self._monitor.poll()
-        locks = {key_of(obj) for _, obj in observation.changes if obj and keys.is_lock(obj)}
+        locks = {key_of(obj) for _, _, obj in observation.changes if obj and keys.is_lock(obj)}
         known_requests = len(self.requests)
         for recorded in observation.requests:
             if recorded.user != ADMIN.name:
                 self._on_request(recorded, locks)
         has_changed = False
-        for storage_key, obj in observation.changes:
-            if self._on_change(storage_key, obj):
+        for written, storage_key, obj in observation.changes:
+            if self._on_change(written, storage_key, obj):
                 has_changed = True
         self.last_update = self.seconds
         has_written = any(request.is_write for request in self.requests[known_requests:])
@@ -214,7 +214,7 @@ class Journal:
         except Rejected:  # The operator has asked for something that is not installed.
             return GroupKind(group, resource)
 
-    def _on_change(self, storage_key: str, stored: JsonObject | None) -> bool:
+    def _on_change(self, written: float, storage_key: str, stored: JsonObject | None) -> bool:
         """Store an object, or remove it. Return whether more than a timestamp or an ignored field has changed."""
         old = self.objects.pop(storage_key, None)
         if stored and keys.is_event(stored):
@@ -241,9 +241,9 @@ class Journal:
                 is_significant = any(before != after for before, after in pairs)
         if self._ignore.matches(original_key):
             return False
-        self.latest_changes.append(Change(self.seconds, key))
+        self.latest_changes.append(Change(written - self.start_time, key))
         if is_significant:
-            self.changes.append(self.latest_changes[-1])
+            self.changes.append(Change(self.seconds, key))
         return is_significant
 
     def _note_event(self, event: JsonObject) -> None:
