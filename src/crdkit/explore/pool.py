@@ -40,10 +40,7 @@ class WorkerProcess:
         self.process = context.Process(  # type: ignore[attr-defined, unused-ignore]  # Windows has no fork server.
             target=worker.main, args=(remote, setup, dict(os.environ), directory), name="crdkit explore worker"
         )
-        # The fork server starts as "python -c", and would take a project's operator.py for the standard module.
-        os.putenv("PYTHONSAFEPATH", "1")
         self.process.start()
-        os.putenv("PYTHONSAFEPATH", os.environ.get("PYTHONSAFEPATH", ""))
         self.handle = psutil.Process(self.process.pid)
         """Follows the worker even if a signal to the process group has ended the fork server, unlike ``process``."""
         remote.close()
@@ -77,7 +74,7 @@ class Pool:
         """Give a job to an idle worker, or to a new one."""
         process = next((process for process in self._workers if not process.job), None)
         if process is None:
-            with _blocking_interrupts():
+            with _starting_fork_server():
                 process = WorkerProcess(self._setup, self._directory.name)
                 self._workers.append(process)
         process.job = job
@@ -107,11 +104,14 @@ class Pool:
 
 
 @contextmanager
-def _blocking_interrupts() -> Iterator[None]:
-    """Delay SIGINT in a block. A new fork server inherits that, so Ctrl-C during its imports prints no traceback."""
+def _starting_fork_server() -> Iterator[None]:
+    """Provide the settings that the fork server inherits if a block starts it."""
+    # It starts as "python -c", and would take a project's operator.py for the standard module.
+    os.putenv("PYTHONSAFEPATH", "1")
     resource_tracker.ensure_running()  # Its start would unblock the signal.
-    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])  # Ctrl-C during the imports would print a traceback.
     try:
         yield
     finally:
+        os.putenv("PYTHONSAFEPATH", os.environ.get("PYTHONSAFEPATH", ""))
         signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGINT])

@@ -134,6 +134,7 @@ GAVE_UP = Line(1, "[ERROR] Handler 'create' failed permanently: no size")
         (RETRYING, [RAISED], [], [True]),
         (RETRYING, [RAISED], ["Log: *Handler 'create' failed with an exception*"], [False]),
         (RETRYING, [], [], [False]),
+        (RETRYING, [Line(1, "Handler 'event' failed with an exception and will ignore it: 'a'")], [], [False]),
         (RETRYING, [RAISED], ["Kite: unfinished"], []),
         (kite(), [RAISED], [], []),
         (kite(), [GAVE_UP], [], [True]),

@@ -113,7 +113,7 @@ class Journal:
         locks = {key_of(obj) for _, _, obj in observation.changes if obj and keys.is_lock(obj)}
         known_requests = len(self.requests)
         for recorded in observation.requests:
-            if recorded.user != ADMIN.name:
+            if recorded.user != ADMIN.name and recorded.info.is_resource:
                 self._on_request(recorded, locks)
         has_changed = False
         for written, storage_key, obj in observation.changes:
@@ -194,10 +194,9 @@ class Journal:
             self._written.add(key)
             if info.subresource == "status":
                 self._with_status.add(key)
-        name = info.name if info.is_resource else info.path
         request = Request(
             seconds=self.seconds,
-            target=Target(info.verb, info.group, info.resource, info.subresource, info.namespace, name),
+            target=Target(info.verb, info.group, info.resource, info.subresource, info.namespace, info.name),
             key=key,
             code=recorded.code,
             changed=recorded.changed,

@@ -28,10 +28,7 @@ _HARMLESS_CODES: Final = (404, 409, 410, 429)
 
 
 class Target(NamedTuple):
-    """The verb and the object of a request. The name of a create is the name or generateName in its body.
-
-    A discovery request has no resource, and its path as the name.
-    """
+    """The verb and the object of a request. The name of a create is the name or generateName in its body."""
 
     verb: str
     group: str = ""
@@ -51,7 +48,7 @@ class Target(NamedTuple):
     def __str__(self) -> str:
         resource = f"{self.resource}/{self.subresource}".rstrip("/")
         place = self.name
-        if resource not in ("", "namespaces"):
+        if resource != "namespaces":
             place = f"{self.namespace}/{self.name}".strip("/")
         return " ".join(filter(None, (self.verb, resource, place)))
 
@@ -86,11 +83,10 @@ class Request(NamedTuple):
     def is_rejected(self) -> bool:
         """Whether the request failed with a code that normal work does not explain, such as 403, 422 or 503.
 
-        The `_HARMLESS_CODES`, injected faults and discovery requests do not count. A 404 does count for a create, where
-        it means that the namespace or the CRD is missing. A retry may still succeed, so `rejections` measures how long
-        a failure has lasted.
+        The `_HARMLESS_CODES` and injected faults do not count. A 404 does count for a create, where it means that the
+        namespace or the CRD is missing. A retry may still succeed, so `rejections` measures how long a failure lasts.
         """
-        if self.code < 400 or self.fault or not self.target.resource:
+        if self.code < 400 or self.fault:
             return False
         if self.message.startswith(INITIALIZING):  # This 429 means that a conversion fails.
             return True
@@ -120,7 +116,7 @@ class Request(NamedTuple):
 
         Reports use it to name a CRD that the setup lacks.
         """
-        return bool(self.target.resource) and self.key.group_kind.kind == self.target.resource
+        return self.key.group_kind.kind == self.target.resource
 
     def may_concern(self, key: ObjectKey) -> bool:
         """Return whether the request may be about an object, whose name can be a pattern such as ``web-*``.
@@ -131,10 +127,6 @@ class Request(NamedTuple):
         if not (self.key.name and key.name):
             return self.key._replace(name="") == key._replace(name="")
         return keys.fits(self.key, key)
-
-    def __str__(self) -> str:
-        text = f"{self.seconds:5.1f}s {self.code} {self.target}"
-        return f"{text}  <- the injected fault" if self.fault else text
 
 
 def rejections(requests: Iterable[Request]) -> dict[Request, int]:

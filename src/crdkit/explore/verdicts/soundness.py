@@ -38,7 +38,10 @@ _POD_REMEDIES: Final = {
     "Error": _CRASHES,
 }
 """The faults of a pod that are problems, by their reason. The summary of the run has the details."""
-_HANDLER_FAILURE: Final = re.compile(r"Handler '[\w./-]{1,200}' failed (with an exception|permanently)")
+_HANDLER_FAILURE: Final = re.compile(
+    r"Handler '[\w./-]{1,200}' failed (with an exception(?!.{0,8}ill ignore)|permanently)"
+)
+"""How kopf logs a handler that has failed. It ignores the exceptions of the handlers for plain events."""
 _UNFINISHED: Final = ROOT / DifferenceRule.UNFINISHED.value
 
 
