@@ -20,11 +20,7 @@ _COMMAND_LINE_ONLY: Final = (
     "exec-allow",
     "upgrade-from-program",
     "write-baseline",
-    "write-scenarios",
     "list-rules",
-    "html",
-    "save",
-    "load",
 )
 """The options that run code, write files or replace the check, which a file in a pull request must not do."""
 _SECTIONS: Final = ("diff", "explore", "lint", "test", "validate", "versions-test")

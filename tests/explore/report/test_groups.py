@@ -102,6 +102,14 @@ def test_an_operator_that_repairs_no_child_gets_one_warning() -> None:
     ]
 
 
+def test_a_difference_behind_the_first_of_another_history_is_shown() -> None:
+    first = edit(OLD, OLD, NEW, **UPDATED)
+    second = edit(OLD, OLD, [*NEW, make("Service")], field="spec.color", **UPDATED)
+    report = ExplorationReport(explored(evaluator(OLD), timeout_reference(OLD), first, first, second, second))
+    assert len(report.findings) == 1
+    assert "    edits:Kite/a:set:spec.color:\n      Service default/a: exists, but not" in text.render(report)
+
+
 def test_whatever_is_missing_after_faults_is_one_finding() -> None:
     expected = [*OLD, make("Service")]
     faults = [fault([kite()], "kill", timed_out=True), fault([kite(), make("Service")], "error", timed_out=True)]

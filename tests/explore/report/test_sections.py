@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import sys
 from pathlib import Path
@@ -51,3 +52,15 @@ def test_neither_the_report_nor_the_trace_has_the_value_of_a_secret(tmp_path: Pa
     trace = path.read_text()
     assert "ERROR the key is (hidden " in trace
     assert not re.search("canary-v|Y2FuYXJ5LX", output + trace)
+
+
+def test_the_entry_that_accepts_an_exception_lacks_the_secret_in_its_message(tmp_path: Path) -> None:
+    write_files(tmp_path)
+    (tmp_path / "lamp.yaml").write_text((tmp_path / "lamp.yaml").read_text().replace("first", "canary-value"))
+    arguments = ["lamps.yaml", "lamp.yaml", "--only=reference", "--recovery-timeout=5s"]
+    command = ["--", *LAMP_OPERATOR, "throws"]
+    report = run_explore(*arguments, "--output=json", *command, directory=tmp_path).stdout
+    assert not re.search("canary|Y2FuYXJ5", report)
+    ((entry,),) = (group["ignore"] for group in json.loads(report)["groups"])
+    accepted = run_explore(*arguments, f"--ignore={entry}", "--fail-on=warning", *command, directory=tmp_path)
+    assert accepted.returncode == 0, accepted.stdout

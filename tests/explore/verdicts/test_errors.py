@@ -280,3 +280,10 @@ def test_an_object_that_changes_without_a_pause_is_an_error(times: list[float], 
     requests = [request("patch", kite(), seconds=time) for time in times]
     changes = [Change(time, key_of(kite())) for time in times]
     assert errors(edit_verdict(OLD, NEW, NEW, requests=requests, latest_changes=changes)) == expected
+
+
+@pytest.mark.parametrize(("objects", "expected"), [(2, ["no-rest"]), (19, [])])
+def test_a_loop_may_take_objects_in_turn_but_must_come_back_to_them(objects: int, expected: list[str]) -> None:
+    requests = [request("patch", make("Kite", f"a{turn % objects}"), seconds=turn * 1.1) for turn in range(19)]
+    changes = [Change(sent.seconds, sent.key) for sent in requests]
+    assert errors(edit_verdict(OLD, NEW, NEW, requests=requests, latest_changes=changes)) == expected

@@ -123,6 +123,8 @@ def key_of(lamp):
     key = secret and secret["data"]["key"]
     if "logs" in BUGS:
         print(f"ERROR the key is {key}")
+    if "throws" in BUGS:
+        print(f"Traceback (most recent call last):\nPermissionError: cannot log in with {key}")
     if "reads-once" in BUGS:
         return FIRST_KEYS.setdefault(lamp["metadata"]["uid"], key)
     return key

@@ -19,7 +19,12 @@ from crdkit.explore.verdicts.verdict import Observation
 
 _BY_SIMPLICITY: Final = ("reference", "edits", "drift", "neighbors", "names", "upgrade", "faults")
 """The checks, beginning with the one whose histories are the easiest to understand and to repeat by hand."""
-_ONE_REMEDY: Final = (*CONVENTIONS, DifferenceRule.LEFTOVER, DifferenceRule.OVERLAPPING_SELECTOR)
+_ONE_REMEDY: Final = (
+    *CONVENTIONS,
+    DifferenceRule.REGENERATED,
+    DifferenceRule.LEFTOVER,
+    DifferenceRule.OVERLAPPING_SELECTOR,
+)
 """The rules that make a single finding for all objects, since one fix, such as setting owners, usually covers all."""
 _HANDLER_FAILURES: Final = (DifferenceRule.EXCEPTION, DifferenceRule.UNFINISHED)
 

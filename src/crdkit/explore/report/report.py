@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -29,6 +30,8 @@ _MAX_ACCEPTING_ENTRIES: Final = 4
 """The most fields that a suggested ``--ignore`` lists. With more, it names the histories, to stay short."""
 _MAX_PATTERN_LENGTH: Final = 60
 """How much of a log line a suggested ``--ignore`` quotes. A wildcard stands for the rest."""
+_NOT_LITERAL: Final = re.compile(r"""\(hidden \w+\)|['"]""")
+"""The placeholder of a secret, which differs in each run, and quotes, which a log in JSON escapes."""
 _WHY: Final = (
     "crdkit compares each history with a fresh install. Only the author knows whether a difference is intended."
 )
@@ -122,7 +125,8 @@ class ExplorationReport:
         """Write the runs that the findings refer to, and a reference run, to a trace file. Raises `OSError`."""
         files.append(path, sections.of_reference(self.reference))
         for finding in self.findings:
-            if lines := list(sections.of_finding(finding.lead, finding.label, finding.title, self.reference)):
+            failure = f"{finding.title}.\n{self.hide(str(finding.lead.difference))}"
+            if lines := list(sections.of_finding(finding.lead, finding.label, failure, self.reference)):
                 files.append(path, lines)
                 finding.viewer = shlex.join(["crdkit", "ui", str(path), "--test", finding.label])
 
@@ -291,8 +295,8 @@ def _entry_for(difference: Difference) -> str:
         return entry_for(difference.key, difference.ignored_as)
     if not difference.log_pattern:
         return ""
-    # Wildcards replace quotes, which would make the option hard to read, and which a log in JSON escapes.
-    return "Log: " + difference.log_pattern[:_MAX_PATTERN_LENGTH].replace("'", "?").replace('"', "*") + "*"
+    pattern = _NOT_LITERAL.sub("*", difference.log_pattern)[:_MAX_PATTERN_LENGTH]
+    return f"Log: {pattern.rstrip('*')}*"
 
 
 def _uncompared_objects(reference: Reference) -> Iterator[str]:

@@ -21,13 +21,13 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import Observation
 
 
-def of_finding(lead: Observation, label: str, title: str, reference: Reference) -> Iterator[bytes]:
+def of_finding(lead: Observation, label: str, failure: str, reference: Reference) -> Iterator[bytes]:
     """Yield the section of a finding, with its ``label`` as the title. An edit also has one for its other run."""
     transcript = lead.transcript
     recordings = transcript.recordings[::-1] if lead.is_in_fresh_create else transcript.recordings
     subject = _subject([lead.difference.key], lead.own_step, [transcript, *reference.transcripts])
     for recording in recordings[:1]:
-        yield from _lines(recording, label, title, _wait(subject, recording, lead.own_step))
+        yield from _lines(recording, label, failure, _wait(subject, recording, lead.own_step))
     for recording in recordings[1:]:
         yield from _lines(recording, f"{label}: the run to compare with")
 
@@ -63,7 +63,7 @@ def _subject(preferred: Sequence[ObjectKey | None], step: StepTranscript, transc
 
 
 def _wait(subject: Subject, recording: Recording, step: StepTranscript) -> Wait:
-    wait = Wait(subject, f"after {step.title}", recording.start_time + step.began, has_failed=True)
+    wait = Wait(subject, f"for the outcome of {step.title}", recording.start_time + step.began, has_failed=True)
     wait.time = recording.start_time + step.ended
     return wait
 

@@ -167,14 +167,17 @@ def _describe_finding(finding: FindingGroup, report: ExplorationReport) -> str:
 
 
 def _other_occurrences(first: Occurrence, others: Sequence[Occurrence]) -> list[str]:
-    """Return the other histories of a finding, each with its first difference. Unapplied edits are only named."""
+    """Return the other histories of a finding, each with its new differences. Unapplied edits are only named."""
     if groups.is_unapplied_edit(first.lead) or groups.is_of_failed_guess(first.lead):
         fields = sorted({input_of(other.lead) for other in others} - {input_of(first.lead)})
         return textwrap.wrap(", ".join(fields), _LINE_LENGTH, break_long_words=False, break_on_hyphens=False)
-    lines = {str(first.lead.difference): ""}
+    lines = []
+    shown = set(map(str, first.differences))
     for other in others:
-        lines.setdefault(str(other.lead.difference), f"{other.history.id}: {other.lead.difference}")
-    return _shortened(list(filter(None, lines.values())))
+        if new := [text for text in map(str, other.differences) if text not in shown]:
+            lines += [f"{other.history.id}:", *(f"  {text}" for text in _shortened(new, _SHOWN_FIELDS))]
+            shown.update(new[:_SHOWN_FIELDS])
+    return lines
 
 
 def summary(report: ExplorationReport) -> str:

@@ -17,7 +17,7 @@ from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import Condition
 from crdkit.explore.transcripts.output import last_lines
 from crdkit.explore.transcripts.requests import Request
-from crdkit.explore.transcripts.transcript import Failure, Phase, Snapshot, StepTranscript
+from crdkit.explore.transcripts.transcript import Failure, Line, Phase, Snapshot, StepTranscript
 
 T = TypeVar("T")
 
@@ -73,7 +73,7 @@ class Recorder:
             last_change=changes[-1].seconds if changes else step.began,
             snapshot=self._moved(journal.snapshot(self.namespace)),
             requests=self._moved(_both_ends(requests)),
-            output=self._moved(last_lines(output, _MAX_LINES)),
+            output=self._moved(self._without_secrets(last_lines(output, _MAX_LINES))),
             events=self._moved(
                 [event for event in journal.events.values() if self._is_own(event.seconds, event.key.namespace)]
             ),
@@ -95,6 +95,14 @@ class Recorder:
         if earlier := self.steps[-1].failure:  # A reference goes on after a rejection, which may be the cause of this.
             failure = earlier._replace(message=f"{earlier.message}\n{failure.message}")
         self.steps[-1].failure = self._moved(failure)
+
+    def _without_secrets(self, lines: list[Line]) -> list[Line]:
+        """Hide the values of Secrets in some output, before a baseline or a suggested ``--ignore`` can quote it."""
+        data = "\n".join(line.text + line.exception for line in lines).encode(errors="replace")
+        hide = self.run.cluster.monitor.redactor().for_data(data) if lines else None
+        if hide is None:
+            return lines
+        return [line._replace(text=hide(line.text), exception=hide(line.exception)) for line in lines]
 
     def _is_own(self, seconds: float, namespace: str) -> bool:
         """Return whether something that happened at a time and in a namespace belongs to the current step."""

@@ -6,6 +6,7 @@ differences, and the caller decides which of them matter in its step.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import pairwise
 from typing import Final
@@ -15,7 +16,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.output import is_panic, is_webhook_failure, root_cause, signature_of, summarize
-from crdkit.explore.transcripts.requests import Request, Target, rejections
+from crdkit.explore.transcripts.requests import REPEATS, Request, Target, rejections
 from crdkit.explore.transcripts.transcript import Failure, Line, StepTranscript
 from crdkit.explore.verdicts.differences import Difference, DifferenceRule
 from crdkit.explore.verdicts.state import State
@@ -90,15 +91,20 @@ def _endless_write(key: ObjectKey, target: Target, state: State) -> Difference:
 
 
 def _looping_keys(step: StepTranscript) -> set[ObjectKey]:
-    """Return the objects that have changed without a pause at the end of a step."""
+    """Return the objects that have kept changing at the end of a step, without a pause among those of their kind.
+
+    An operator with a single worker takes its custom resources in turn.
+    """
     end = step.ended - step.unobserved
     start = end - _SLOW_LOOP_SECONDS
     recent = [change for change in step.latest_changes if change.seconds > start]
-    found = set()
-    for key, changes in grouped(recent, lambda change: change.key).items():
+    counts = Counter(change.key for change in recent)
+    repeated = [change for change in recent if counts[change.key] >= REPEATS]
+    found: set[ObjectKey] = set()
+    for changes in grouped(repeated, lambda change: change.key.group_kind).values():
         moments = [start, *(change.seconds for change in changes), end]
         if all(later - earlier <= _MAX_PAUSE_SECONDS for earlier, later in pairwise(moments)):
-            found.add(key)
+            found.update(change.key for change in changes)
     return found
 
 

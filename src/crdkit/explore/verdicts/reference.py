@@ -10,6 +10,7 @@ The *place* of a difference is its rule, object and field. Its *symptom* is the 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
@@ -18,14 +19,18 @@ from crdkit.explore.transcripts.histories import TimeoutReference
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.keys import key_of
 from crdkit.explore.transcripts.transcript import Phase, StepTranscript, Transcript, requests_in
-from crdkit.explore.verdicts import fresh_install, soundness
-from crdkit.explore.verdicts.differences import FROM_LOG, Difference, DifferenceRule, object_differences
+from crdkit.explore.verdicts import activity, fresh_install, soundness
+from crdkit.explore.verdicts.differences import Difference, DifferenceRule, object_differences
 from crdkit.explore.verdicts.soundness import Problem
 from crdkit.explore.verdicts.state import Masks, State, TranscriptStates
 
-_FAILURES: Final = (*FROM_LOG, DifferenceRule.REJECTED_WRITE)
+_FAILURES: Final = (DifferenceRule.REPEATED_ERROR, DifferenceRule.REJECTED_WRITE)
+_LOG_LEAD_SECONDS: Final = 0.5
+"""An operator may log an exception just before it records the failure in a status."""
 _FAILS: Final = Problem(
-    "the operator creates no object for the samples, and fails as the findings show.", is_final=True, is_of_setup=False
+    "the operator creates no object for the samples, and fails. To go on, accept the finding with --ignore.",
+    is_final=True,
+    is_of_setup=False,
 )
 _DOES_NOTHING: Final = Problem(
     "the operator has done nothing for the samples: no object, status, finalizer or Event. "
@@ -154,7 +159,11 @@ class Reference:
         if self.has_children or transcript.has_failed or not all(problem.is_of_setup for problem in problems):
             return problems
         states = TranscriptStates(transcript, self.masks)
-        for position in range(1, len(transcript.steps)):
+        for position, step in enumerate(transcript.steps[1:], 1):
+            # A stack trace that a later write has followed was a passing failure.
+            late = [line for line in step.output if line.seconds >= step.last_change - _LOG_LEAD_SECONDS]
+            if activity.stack_traces([replace(step, output=late)], self.ignore):
+                return [*problems, _FAILS]
             for difference in fresh_install.differences(states, position, self.ignore):
                 is_ignored = difference.key is not None and self.ignore.matches(difference.key, difference.ignored_as)
                 if difference.rule in _FAILURES and not is_ignored:

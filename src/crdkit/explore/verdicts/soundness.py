@@ -38,10 +38,13 @@ _POD_REMEDIES: Final = {
     "Error": _CRASHES,
 }
 """The faults of a pod that are problems, by their reason. The summary of the run has the details."""
-_HANDLER_FAILURE: Final = re.compile(
-    r"Handler '[\w./-]{1,200}' failed (with an exception(?!.{0,8}ill ignore)|permanently)"
+_HANDLER: Final = r"Handler '[\w./-]{1,200}' "
+_GAVE_UP: Final = re.compile(
+    _HANDLER + r"(?:has timed out|has exceeded|failed (?:permanently|temporarily but|with an exception.{1,6}ill stop))"
 )
-"""How kopf logs a handler that has failed. It ignores the exceptions of the handlers for plain events."""
+_WILL_RETRY: Final = re.compile(_HANDLER + r"failed with an exception.{1,6}ill (?:retry|try again in (\d+))")
+"""How kopf logs a handler that has failed for good, and one whose exception it retries after some seconds."""
+_SHORT_BACKOFF_SECONDS: Final = 10
 _UNFINISHED: Final = ROOT / DifferenceRule.UNFINISHED.value
 
 
@@ -118,16 +121,19 @@ def _lacking_rules(transcript: Transcript, step: StepTranscript) -> Iterator[Pro
 def _failed_handlers(step: StepTranscript, state: State, ignore: Ignore) -> Iterator[Problem]:
     """Yield a problem for each kopf handler that has given up, has raised an exception, or has yet to succeed.
 
-    kopf retries after a minute, and an exception usually recurs, so that is not waited for. The failure of a deletion
-    is no problem, since the steps before it can be explored.
+    An exception usually recurs, so only a quick retry is waited for, and not kopf's default of a minute. The failure of
+    a deletion is no problem, since the steps before it can be explored.
     """
     deleted = [*step.snapshot.deleted, *filter(is_deleted, step.snapshot.objects)]
     if any(keys.is_custom(key_of(obj)) for obj in deleted):
         return
     unfinished = [key for key, _ in state.unfinished_handlers() if not ignore.matches(key, _UNFINISHED)]
     for line in step.output:
-        match = _HANDLER_FAILURE.search(line.text)
-        if match and (unfinished or match[1] == "permanently") and not ignore.matches_line(line):
+        retry = _WILL_RETRY.search(line.text) if unfinished else None
+        is_due = retry and retry[1] and int(retry[1]) <= _SHORT_BACKOFF_SECONDS
+        if is_due and step.ended - line.seconds <= _SHORT_BACKOFF_SECONDS + 1:
+            retry = None
+        if (match := retry or _GAVE_UP.search(line.text)) and not ignore.matches_line(line):
             remedy = f'If that is intended, pass --ignore "Log: *{match[0]}*".'
             yield Problem(f"after {step.title}, kopf reports: {match[0]}. {remedy}", is_final=True, is_of_setup=False)
             return
