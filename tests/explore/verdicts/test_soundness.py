@@ -155,6 +155,13 @@ def test_a_handler_that_has_failed_is_a_problem_at_once_and_one_that_waits_only_
     assert [problem.is_final for problem in found] == finality
 
 
+@pytest.mark.parametrize(("failures", "is_broken"), [(1, False), (2, True)])
+def test_a_handler_may_fail_in_one_of_three_references(failures: int, is_broken: bool) -> None:
+    steps = [step([RETRYING], output=[RAISED])] * failures + [step([kite()])] * (3 - failures)
+    runs = [transcript(ReferenceRun(number), applied) for number, applied in enumerate(steps)]
+    assert evaluator_of(runs).reference.is_broken == is_broken
+
+
 def test_a_pod_that_waits_for_a_claim_needs_no_nodes() -> None:
     message = "pod has unbound immediate PersistentVolumeClaims."
     waiting = pod(

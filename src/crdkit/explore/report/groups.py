@@ -145,8 +145,8 @@ def _key(occurrence: Occurrence) -> object:
         return difference.error, difference.rule
     if difference.error is Error.CRASH:
         # Without a stack trace, only histories with the same topic, such as edits of one field, share a cause.
-        transcripts = [other.signature for other in occurrence.differences if other.rule in FROM_LOG]
-        return difference.rule, transcripts[-1] if transcripts else occurrence.history.topic
+        signatures = [other.signature for other in occurrence.differences if other.rule in FROM_LOG]
+        return difference.rule, signatures[-1] if signatures else occurrence.history.topic
     if difference.error or difference.rule in FROM_LOG:
         return difference.symptom
     check = occurrence.history.check

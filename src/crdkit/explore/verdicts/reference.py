@@ -44,11 +44,11 @@ class Reference:
     """The states after each step, what varies between them, and what the operator does in every run."""
 
     def __init__(self, transcripts: Sequence[Transcript], ignore: Ignore) -> None:
-        complete = [transcript for transcript in transcripts if not transcript.has_failed]
+        complete = [transcript for transcript in transcripts if not _has_failed(transcript, ignore)]
         self.other_transcripts: list[Transcript] = []
         """The reference runs with which nothing is compared: each `TimeoutReference`, and a run that alone failed."""
-        if len(complete) >= 2:  # A busy machine can make one run fail.
-            self.other_transcripts = [transcript for transcript in transcripts if transcript.has_failed]
+        if len(complete) >= 2:  # A busy machine or a race can make one run fail.
+            self.other_transcripts = [transcript for transcript in transcripts if _has_failed(transcript, ignore)]
             transcripts = complete
         self.transcripts = transcripts
         self.ignore = ignore
@@ -202,6 +202,12 @@ class Reference:
         for state in states[1:]:
             states[0].deletions |= state.deletions
         return states[0]
+
+
+def _has_failed(transcript: Transcript, ignore: Ignore) -> bool:
+    """Return whether a step of a run could not be completed, or a handler of the operator has failed in it."""
+    problems = (problem for step in transcript.steps for problem in soundness.problems_of(transcript, step, ignore))
+    return transcript.has_failed or not all(problem.is_of_setup for problem in problems)
 
 
 def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTranscript]]) -> Masks:
