@@ -109,10 +109,13 @@ def _looping_keys(step: StepTranscript) -> set[ObjectKey]:
 
 
 def may_be_looping(step: StepTranscript) -> bool:
-    """Return whether only a timestamp has just changed, and it is too early to say whether that goes on for ever."""
-    latest = step.latest_changes[-1].seconds if step.latest_changes else 0
-    is_recent = step.last_change < latest and step.ended - latest <= _MAX_PAUSE_SECONDS
-    return is_recent and step.ended - step.last_change <= _SLOW_LOOP_SECONDS + _MAX_PAUSE_SECONDS
+    """Return whether only timestamps have changed lately, and it is too early to say whether that goes on for ever.
+
+    One such change is usual, since an operator that stamps its status is triggered again by its own write.
+    """
+    stamps = [change.seconds for change in step.latest_changes if change.seconds > step.last_change]
+    is_going_on = len(stamps) > 1 and step.ended - stamps[-1] <= _MAX_PAUSE_SECONDS
+    return is_going_on and step.ended - step.last_change <= _SLOW_LOOP_SECONDS + _MAX_PAUSE_SECONDS
 
 
 def restless_key(step: StepTranscript) -> ObjectKey | None:
