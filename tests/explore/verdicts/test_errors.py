@@ -287,3 +287,11 @@ def test_a_loop_may_take_objects_in_turn_but_must_come_back_to_them(objects: int
     requests = [request("patch", make("Kite", f"a{turn % objects}"), seconds=turn * 1.1) for turn in range(19)]
     changes = [Change(sent.seconds, sent.key) for sent in requests]
     assert errors(edit_verdict(OLD, NEW, NEW, requests=requests, latest_changes=changes)) == expected
+
+
+@pytest.mark.parametrize(("name", "expected"), [("kill", ["no-rest"]), ("lag", [])])
+def test_a_loop_is_only_a_warning_while_a_watch_lags(name: str, expected: list[str]) -> None:
+    requests = [request("patch", kite(), seconds=second) for second in range(21)]
+    changes = [Change(sent.seconds, sent.key) for sent in requests]
+    verdict = evaluator(OLD).evaluate(fault(OLD, name, requests=requests, latest_changes=changes))
+    assert (len(verdict.observations), errors(verdict)) == (1, expected)

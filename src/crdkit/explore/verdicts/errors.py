@@ -23,7 +23,7 @@ _ALWAYS: Final = {
     DifferenceRule.ENDLESS_WRITES: Error.NO_REST,
     DifferenceRule.OVERLAPPING_SELECTOR: Error.OVERLAPPING_SELECTOR,
 }
-"""The rules that are errors whatever the history, each with its error."""
+"""The rules that are errors whatever the objects are, each with its error."""
 _DELETIONS: Final = (DifferenceRule.RECREATED, DifferenceRule.MISSING)
 """The rules which show that an object has been deleted, provided that it existed before the step."""
 
@@ -37,6 +37,9 @@ def error_of(difference: Difference, comparison: Comparison) -> Error | None:
     history = comparison.transcript.history
     if isinstance(history, Renaming) and not history.is_plain:
         return None
+    is_lagging = isinstance(history, InjectedFault) and history.type == "lag"
+    if is_lagging and difference.rule is DifferenceRule.ENDLESS_WRITES:
+        return None  # Each pass sees a new second only because of the lag, as with the Llama Stack operator's status.
     if difference.rule in _ALWAYS:
         return _ALWAYS[difference.rule]
     if difference.rule is DifferenceRule.REJECTED_WRITE and not _is_due_to_input(difference, comparison):
