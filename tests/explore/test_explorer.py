@@ -281,7 +281,10 @@ def test_a_signal_during_a_hanging_hook_leaves_nothing_behind(
 def test_ctrl_c_during_the_start_of_the_workers_prints_no_traceback(has_worker: bool) -> None:
     def has_started() -> bool:
         descendants = psutil.Process(process.pid).children(recursive=True)
-        return sum("forkserver" in " ".join(child.cmdline()) for child in descendants) > int(has_worker)
+        try:
+            return sum("forkserver" in " ".join(child.cmdline()) for child in descendants) > int(has_worker)
+        except psutil.NoSuchProcess:  # The check for user namespaces starts short-lived processes.
+            return False
 
     command = [*CRDKIT, "explore", *arguments("none")]
     with subprocess.Popen(command, stderr=subprocess.PIPE, start_new_session=True) as process:

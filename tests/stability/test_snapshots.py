@@ -35,6 +35,6 @@ def test_run_reads_the_rules_of_the_first_release_and_exits_as_its_command_does(
     assert crdkit("run", "--simulation-rules", rules, "--", sys.executable, "-c", "raise SystemExit(7)").exit_code == 7
 
 
-@pytest.mark.parametrize("command", ["explore", "versions test", "lint", "validate"])
+@pytest.mark.parametrize("command", ["explore", "versions test", "lint"])
 def test_the_help_says_what_is_experimental(command: str) -> None:
     assert "experimental" in crdkit(*command.split(), "--help").stdout

@@ -70,15 +70,6 @@ def _plan(objects: Sequence[Document], kube: KubeVersion) -> Plan:
     return Plan([Input(document.file, document) for document in objects], (), CRDLibrary(), kube)
 
 
-def exists(registry: Registry, manifest: JsonObject) -> bool:
-    """Return whether a server has the object of a manifest."""
-    from crdkit.checkers.dry_run.cluster import TargetCluster
-
-    cluster = TargetCluster(registry)
-    resource = cluster.find(manifest)
-    return bool(resource and cluster.contains(resource, manifest))
-
-
 async def delete(registry: Registry, manifest: JsonObject) -> None:
     """Delete the object of a manifest if it exists, and wait until it is gone. Raises `StatusError`."""
     from crdkit.checkers.dry_run.cluster import TargetCluster

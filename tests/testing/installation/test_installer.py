@@ -32,13 +32,6 @@ def test_a_hook_that_needs_a_later_object_is_rejected_and_nothing_is_applied(api
 
 
 @needs_helm
-def test_a_hook_may_use_an_object_of_an_earlier_call(apiserver: Server) -> None:
-    write(chart("c", ACCOUNT, hook(JOB)))
-    apiserver.apply(ACCOUNT)
-    assert [item["kind"] for item in apiserver.apply("c")] == ["Job", "ServiceAccount"]
-
-
-@needs_helm
 def test_hooks_complete_and_are_deleted_in_the_given_namespace() -> None:
     write(
         chart(

@@ -27,6 +27,8 @@ _APPLICATION_SET: Final = GroupKind("argoproj.io", "ApplicationSet")
 _HELM_CHART: Final = GroupKind("source.toolkit.fluxcd.io", "HelmChart")
 ANY_CHART: Final = "*"
 KINDS: Final = (KUSTOMIZATION, HELM_RELEASE, APPLICATION, _APPLICATION_SET)
+_WORD: Final = re.compile(r"\w++")
+_NAME_IN_POINTER: Final = re.compile(r"/name\b")
 _KIND: Final = re.compile(r"\bkind\W++(\w++)")
 
 
@@ -75,8 +77,10 @@ class Patch(NamedTuple):
         if self.text is None:
             return is_missing
         # A strategic merge patch has a name only to find an object or a list item. A JSON Patch can change one.
-        start = "/" if field == "name" and not is_missing else r"\b"
-        return bool(field and re.search(rf"{start}{re.escape(field)}\b", self.text))
+        if field == "name" and not is_missing:
+            return _NAME_IN_POINTER.search(self.text) is not None
+        words = set(_WORD.findall(field))
+        return bool(words) and words <= set(_WORD.findall(self.text))
 
 
 def patches(manifest: JsonObject) -> Iterator[Patch]:

@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.resources.registry import Registry
-from crdkit.checkers.public import Document, delete, exists, identity
+from crdkit.checkers.public import Document, delete, identity
 from crdkit.testing.backend import wait_for_programs
 from crdkit.testing.errors import NotReady, Rejected
 from crdkit.testing.installation.order import is_crd, partition
@@ -83,7 +83,6 @@ class Installer:
             programs=simulation.programs if simulation else None,
             webhooks=simulation.webhook_configurations() if simulation and simulation.has_new_programs else (),
             has_webhook_servers=has_webhook_servers,
-            exists=lambda manifest: exists(self.registry, manifest),
         )
 
     async def install(self, steps: Sequence[Step]) -> list[JsonObject]:

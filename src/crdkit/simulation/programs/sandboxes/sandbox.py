@@ -159,6 +159,5 @@ def _is_shell_script(entry_point: str, arguments: Sequence[str]) -> bool:
 
 
 def _has_shell(command: Sequence[str]) -> bool:
-    """Return whether a command ends with a shell, apart from its flags, and so can run a container's script."""
-    words = [word for word in command if not word.startswith("-")]
-    return bool(words) and words[-1].rpartition("/")[2] in ("sh", "ash", "bash", "dash")
+    """Return whether a command has a shell or a shell script, which may be meant to run a container's script."""
+    return any(word.rpartition("/")[2] in ("sh", "ash", "bash", "dash") or word.endswith(".sh") for word in command)
