@@ -1,4 +1,4 @@
-"""What a Flux or Argo CD object says about the files beside it."""
+"""The charts and patches that a Flux or Argo CD object refers to."""
 
 from __future__ import annotations
 

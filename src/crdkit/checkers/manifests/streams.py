@@ -78,7 +78,7 @@ def without_output(objects: Sequence[Document]) -> list[Document]:
     """Return the Kustomizations, HelmReleases and Applications of some streams of which no object there is marked.
 
     ``flux build`` renders no HelmRelease, and flate leaves out a release whose chart it cannot download. If nothing is
-    marked at all, there is no way to tell, and the renderer is trusted.
+    marked at all, that cannot be determined, and none is returned.
     """
     marked = {name for document in objects for name in _deployers(document.value)}
     if not marked:

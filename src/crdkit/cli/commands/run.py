@@ -196,8 +196,9 @@ async def _prepare(server: Server, simulation: Simulation | None, manifests: Seq
         _warn(f"the programs cannot become ready, so the command was not run:\n{error}")
         return False
     finally:
-        for line in simulation.setup_warnings if simulation else ():
-            _warn(f"warning: {line}")
+        if simulation:
+            for line in simulation.setup_warnings:
+                _warn(f"warning: {line}")
     return True
 
 

@@ -55,7 +55,7 @@ class FindingGroup:
     runs: int
     """The number of runs that have shown it."""
     statements: list[str]
-    """What the operator has said in conditions, in its log and in Events."""
+    """The conditions, logged errors and Events of the step that a fresh install lacks."""
     replay: str
     viewer: str = ""
     """The command that shows the run in the trace, once that has been saved."""
