@@ -16,20 +16,11 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.testing.traces import files, reading
 from scripts.support.waiting import wait_until
 from tests.support.pytest_process import run_pytest
+from tests.support.testing.kites import CRD
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform == "win32", reason="needs links and a shell")]
 
 MINE = "# This file is the user's.\n"
-CRD = """
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: kites.example.com}
-spec:
-  group: example.com
-  scope: Namespaced
-  names: {kind: Kite, plural: kites}
-  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
-"""
 OUTPUTS = [
     ("run --trace-file out -- true", "out"),
     ("envtest --trace-file out -- true", "out"),

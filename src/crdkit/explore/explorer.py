@@ -156,9 +156,8 @@ class Explorer:
         steps = {step for step in range(len(exploration.steps)) if TimeoutReference(step).id in exploration.only}
         for result in self._results:
             for observation, missing in result.unconfirmed.items():
-                if missing is MissingEvidence.NO_REFERENCE or (
-                    missing is MissingEvidence.NO_WAIT and result.history.check == "reference"
-                ):
+                is_own_wait = missing is MissingEvidence.NO_WAIT and result.history.check == "reference"
+                if missing is MissingEvidence.NO_REFERENCE or is_own_wait:
                     steps.add(observation.step.index)
         return steps
 

@@ -27,10 +27,10 @@ from crdkit.testing.installation.installer import Installer
 from crdkit.testing.kinds import RESTMapping
 from crdkit.testing.manifests import Manifest
 
-__tracebackhide__ = True  # pytest then points at the test's own line
+# pytest then points at the test's own line, and does not print these methods' arguments, which can be a Secret.
+__tracebackhide__ = True
 
 DEFAULT_TIMEOUT: Final = 10.0
-__tracebackhide__ = True  # pytest would print the arguments of these methods, such as the manifest of a Secret.
 _APPLY_ATTEMPTS: Final = 20
 _PATCH_TYPES: Final = {"merge": MERGE_PATCH, "json": JSON_PATCH, "strategic": STRATEGIC_PATCH, "apply": APPLY_PATCH}
 

@@ -88,9 +88,8 @@ def periods(index: Index) -> Iterator[Period]:
 
 
 def _is_read(request: Request) -> bool:
-    is_other = (
-        request.resource == "leases" or request.origin == Origin.UNAUTHENTICATED
-    )  # Leader election polls its Lease.
+    # Leader election polls its Lease.
+    is_other = request.resource == "leases" or request.origin == Origin.UNAUTHENTICATED
     return request.verb in ("get", "list") and bool(request.resource) and not is_other
 
 
