@@ -13,8 +13,9 @@ import pytest
 
 from crdkit.apimachinery.gocompat import yaml
 from scripts.support import ROOT
-from tests.support.programs import needs_helm, require_user_namespaces
+from tests.support.programs import needs_helm, needs_kustomize, require_user_namespaces
 from tests.support.pytest_process import run_pytest
+from tests.support.testing import kites
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="runs programs in pods")]
 
@@ -130,6 +131,20 @@ def test_pytest(tmp_path: Path) -> None:
 def test_a_rejected_copy_in_a_manifest(arguments: str) -> None:
     copy = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "labels": {"a": CANARY}}}
     assert_hidden(crdkit(arguments, SECRET, copy))
+
+
+def test_a_copy_in_an_object_that_a_new_crd_rejects() -> None:
+    Path("old.yaml").write_text(kites.CRD)
+    Path("new.yaml").write_text(kites.CRD.replace("color: {type: string}", "color: {type: string, pattern: '^red$'}"))
+    assert_hidden(crdkit("diff old.yaml new.yaml --objects in.yaml", SECRET, kites.kite(color=CANARY)))
+
+
+@needs_kustomize
+def test_a_malformed_literal_of_a_secret_generator() -> None:
+    Path("kustomization.yaml").write_text("secretGenerator: [{name: db, literals: [password=tulip9, user]}]")
+    output = crdkit("validate kustomization.yaml")
+    assert "a literal is not in the form key=value" in output
+    assert "tulip9" not in output
 
 
 def test_a_secret_that_is_not_valid_yaml() -> None:
