@@ -48,6 +48,9 @@ WARNINGS = {
     "lint old.yaml --helm-values a": "--helm-values has no effect without a Helm chart",
     "diff old.yaml old.yaml --helm-values a": "--helm-values has no effect without a Helm chart",
     "validate old.yaml --kustomize-option=-a": "--kustomize-option has no effect without a kustomization",
+    "validate old.yaml --crds old.yaml --helm-option=-a": "--helm-option has no effect without a Helm chart",
+    "validate old.yaml --against old.yaml --helm-values a": "--helm-values has no effect without a Helm chart",
+    "test passing.test.yaml --helm-values a": "--helm-values has no effect without a Helm chart",
     "validate old.yaml --force-conflicts": "--force-conflicts has no effect without --method server-side",
     "validate old.yaml -v -o junit": "--verbose has no effect with --output junit",
     "lint old.yaml --style --only-rule pattern-unanchored": "--style has no effect with --only-rule",
@@ -87,6 +90,7 @@ def test_unused_option_is_reported(command: str, message: str) -> None:
         "validate old.yaml --no-render",
         "validate old.yaml --method server-side --force-conflicts",
         "validate app --kustomize-option=--load-restrictor=LoadRestrictionsNone",
+        "validate old.yaml --crds app --kustomize-option=--load-restrictor=LoadRestrictionsNone",
     ],
 )
 def test_used_or_configured_option_is_not_reported(command: str) -> None:

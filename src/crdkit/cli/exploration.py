@@ -16,7 +16,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.cli import options, reporting
+from crdkit.cli import inputs, options, reporting
 from crdkit.explore.explorer import Explorer, Jobs
 from crdkit.explore.report import text
 from crdkit.explore.runs.setup import Setup, Timing, previous_pods
@@ -67,6 +67,7 @@ def explore(
     for number in forwarded_signals():
         signal.signal(number, signal.default_int_handler)
     setup, jobs = _setup(given, load(given.paths, given.reading), ignore)
+    inputs.warn_if_nothing_to_render(given.reading)
     evaluator = Evaluator(_exploration(setup, given), ignore, disabled)
     announce = partial(reporting.write, err=True)
     with reporting.progress() as progress, closing(Explorer(setup, evaluator, jobs, progress, announce)) as explorer:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import atexit
 import gc
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import fields
 from functools import wraps
@@ -13,7 +13,7 @@ from typing import Any, Final
 import click
 from click.core import ParameterSource
 
-from crdkit.checkers.manifests import files, loading
+from crdkit.checkers.manifests import loading
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions, Sandbox
 from crdkit.checkers.manifests.result import Manifests
@@ -134,18 +134,15 @@ def load(paths: Sequence[str], reading: ReadOptions, progress: Progress, *, is_w
     with rare_collections():
         manifests = loading.load(paths, reading, progress)
     if is_whole_input:
-        warn_if_nothing_to_render(manifests.files, reading)
+        warn_if_nothing_to_render(reading)
     return manifests
 
 
-def warn_if_nothing_to_render(found: Collection[str], reading: ReadOptions) -> None:
-    """Warn about the options for Helm or kustomize if none of the ``found`` files is a chart or a kustomization."""
-    if not reading.render:  # That has its own warning.
-        return
-    if not any(file.endswith(files.CHART) for file in found):
-        options.warn_unused("without a Helm chart in the input", *_HELM_PARAMETERS)
-    if not any(file.endswith(files.KUSTOMIZATION_NAMES) for file in found):
-        options.warn_unused("without a kustomization in the input", "kustomize_option")
+def warn_if_nothing_to_render(reading: ReadOptions) -> None:
+    """Warn about the options for Helm or kustomize that have applied to nothing. Call this after all input is read."""
+    if reading.render:  # --no-render has its own warning.
+        options.warn_unused("without a Helm chart in the input", *set(_HELM_PARAMETERS) - reading.used)
+        options.warn_unused("without a kustomization in the input", *{"kustomize_option"} - reading.used)
 
 
 @contextmanager

@@ -47,7 +47,9 @@ def load(
     parts += [_load_revision(paths, options, progress, crds) for paths in revisions.values()]
     parts.append(_load_files(local, options, progress, crds, Path()))
     prefixes = [f"{revision}:" for revision in revisions]
-    return replace(_combined(parts), revisions=prefixes, kube=options.kube, fail_on_unchecked=options.fail_on_unchecked)
+    manifests = _combined(parts)
+    options.note_use(manifests.files)
+    return replace(manifests, revisions=prefixes, kube=options.kube, fail_on_unchecked=options.fail_on_unchecked)
 
 
 def _load_files(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import field
 from pathlib import Path
 from typing import Any, Final
@@ -78,6 +78,8 @@ class ReadOptions:
     """The messages about the whole run, which are added during reading. Copies of these options share the set."""
     pipes: dict[Path, bytes] = field(default_factory=dict, compare=False, repr=False)
     """The content of each pipe that has been read, since a second read would find nothing. Copies share it too."""
+    used: set[str] = field(default_factory=set, compare=False, repr=False)
+    """The names of the options for Helm and kustomize that have applied to some input. Copies share it too."""
 
     @property
     def reports_skipped_objects(self) -> bool:
@@ -98,6 +100,15 @@ class ReadOptions:
     def names_programs(self) -> bool:
         """Whether a flag asks kustomize or Helm to run another program, which the sandbox denies."""
         return any(flag.startswith(_PROGRAM_FLAGS) for flag in (*self.helm_option, *self.kustomize_option))
+
+    def note_use(self, found: Collection[str]) -> None:
+        """Record in `used` the options that apply to a chart or a kustomization among the ``found`` files."""
+        if any(file.endswith(files.KUSTOMIZATION_NAMES) for file in found):
+            self.used.add("kustomize_option")
+        if any(file.endswith(files.CHART) for file in found):
+            self.used.add("helm_option")
+            if self.helm_values:  # The charts of --crds do not get them.
+                self.used.add("helm_values")
 
     @classmethod
     def from_config(cls, values: Mapping[str, Any], kube: KubeVersion) -> ReadOptions:

@@ -97,15 +97,11 @@ def diff(
     reading = replace(reading, fail_on_unchecked=fail_on.unchecked)
     revisions = read_revisions(old, new, reading)
     changes = _compare(*revisions, checks_objects=old in objects)
-    read = [revision.manifests for revision in revisions]
-    affected = None
-    if objects:
-        affected = check_objects(objects, *revisions)
-        read += affected.files
-    inputs.warn_if_nothing_to_render([file for manifests in read for file in manifests.files], reading)
+    affected = check_objects(objects, *revisions) if objects else None
+    inputs.warn_if_nothing_to_render(reading)
     lost = lost_to_failures(*revisions)
     unchecked: list[Finding] = []
-    for manifests in read:
+    for manifests in (revisions[0].manifests, revisions[1].manifests, *(affected.files if affected else ())):
         found = _unchecked(manifests, fail_on, hides_crds=bool(lost) and manifests is revisions[1].manifests)
         unchecked += [finding for finding in found if finding not in unchecked]
     for hint in revisions[1].manifests.hints or revisions[0].manifests.hints:

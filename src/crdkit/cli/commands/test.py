@@ -62,6 +62,7 @@ def test(
         runner = Runner(reading, bar.advance)
         bar.begin("Testing")
         runner.run(manifests.inputs, 100 if fail_on.unchecked else min_coverage)
+    inputs.warn_if_nothing_to_render(reading)
     report = runner.report
     if not (report.checked or report.has_errors):
         reporting.fail("no test cases found")

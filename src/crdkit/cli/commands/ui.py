@@ -140,7 +140,7 @@ def _read(paths: tuple[str, ...], reading: ReadOptions) -> WatchedFiles:
     with reporting.progress() as progress:
         files = WatchedFiles(paths, reading, progress)
     reporting.warn_about(files.manifests)
-    inputs.warn_if_nothing_to_render(files.manifests.files, reading)
+    inputs.warn_if_nothing_to_render(reading)
     if not files.manifests.inputs:
         reporting.fail("the input contains no objects")
     return files

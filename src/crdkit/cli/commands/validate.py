@@ -8,7 +8,6 @@ import click
 
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.report.findings import FailOn, Report, Severity
@@ -108,9 +107,7 @@ def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting
 
 
 def _warn_of_unused_options(given: pipeline.Options, report: Report) -> None:
-    other_sources = [source for source in (*given.crds, *given.against) if not sources.is_remote(source)]
-    if not other_sources:  # They are rendered too, and the report does not list their files.
-        inputs.warn_if_nothing_to_render(report.files, given.reading)
+    inputs.warn_if_nothing_to_render(given.reading)
     deployer = given.settings.deployer
     is_left_to_helm = deployer.method is DEFAULT_DEPLOYER.method and any(file.endswith(CHART) for file in report.files)
     if deployer.force_conflicts and deployer.method is not Method.SERVER_SIDE and not is_left_to_helm:
