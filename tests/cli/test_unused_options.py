@@ -41,7 +41,6 @@ UNIX_ERRORS = {
     "envtest --path --allow-unused": "--allow-unused needs a command",
     "envtest --path --pod-startup-time 1s": "--pod-startup-time needs --simulate",
     "envtest --path --publish-root-ca": "--publish-root-ca needs --controllers",
-    "explore old.yaml --exec-allow a:1 -- true": "--exec-allow needs --exec",
 }
 WARNINGS = {
     "lint old.yaml --no-render --helm-option=-a": "--helm-option has no effect with --no-render",

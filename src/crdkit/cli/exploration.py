@@ -85,8 +85,6 @@ def _check_usage(given: RunOptions) -> None:
         raise click.UsageError("give a scenario or manifests as PATH")
     if bool(given.command) == bool(given.commands):
         raise click.UsageError("give either --exec, or the command that starts the operator after --")
-    if given.command:
-        options.reject_unused("needs --exec", "routes")
     _check_selection(given.only, given)
     if given.command and len(given.upgrade_from_program) > 1:
         raise click.UsageError("without --exec, --upgrade-from-program can be given only once")
