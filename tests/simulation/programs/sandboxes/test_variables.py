@@ -73,6 +73,8 @@ def test_first_word_of_the_command_is_in_a_variable(cluster: Server) -> None:
     ("program", "command", "expected"),
     [
         ("echo program", ["/bin/bash", "-e", "-c", "echo script"], "program\n"),
+        ("echo program", ["/usr/bin/env", "bash", "-euo", "pipefail", "-c", "echo script"], "program\n"),
+        ("echo program", ["bash", "start", "-c", "file"], "program start -c file\n"),
         ("echo program", ["/manager", "-c", "file"], "program -c file\n"),
         ("echo program", ["/entrypoint.sh", "-c", "file"], "program -c file\n"),
         ("/bin/sh", ["bash", "-ec", "echo script"], "script\n"),

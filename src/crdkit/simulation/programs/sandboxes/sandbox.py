@@ -8,7 +8,7 @@ import tempfile
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from functools import partial
-from itertools import takewhile
+from itertools import dropwhile, pairwise
 from pathlib import Path
 from typing import NamedTuple
 
@@ -105,7 +105,7 @@ class Sandbox(ABC):
         variables = sources.variables(container, self._api_variables())
         entry_point, *command_arguments = container.get("command") or [""]
         words = [*command_arguments, *container.get("args", ())]
-        if _is_shell_script(entry_point, words) and not _has_shell(program):
+        if _is_shell_script([entry_point, *words]) and not _has_shell(program):
             words = []  # The script only starts the program that is replaced, which would reject -c.
         arguments = [sources.counted(expand(word, variables)) for word in words]
         mounts = mounts_of(container, self.volumes.by_name, variables)
@@ -152,10 +152,14 @@ class Sandbox(ABC):
         self.volumes = PodVolumes(self.directory / "volumes")  # This frees the contents of the files.
 
 
-def _is_shell_script(entry_point: str, arguments: Sequence[str]) -> bool:
-    """Return whether a container runs a script as in ``sh -c SCRIPT`` or ``bash -e -c SCRIPT``."""
-    flags = takewhile(lambda argument: argument.startswith("-"), arguments)
-    return _is_shell(entry_point) and any(re.fullmatch("-[a-z]*c[a-z]*", flag) for flag in flags)
+def _is_shell_script(command: Sequence[str]) -> bool:
+    """Return whether a container runs a script as in ``sh -c SCRIPT`` or ``env bash -euo pipefail -c SCRIPT``."""
+    for previous, word in pairwise(dropwhile(lambda word: not _is_shell(word), command)):
+        if re.fullmatch("-[a-z]*c[a-z]*", word):
+            return True
+        if not word.startswith("-") and not re.fullmatch("-[a-z]*o", previous):
+            break  # This is the file of a script, and what follows are its arguments.
+    return False
 
 
 def _has_shell(command: Sequence[str]) -> bool:
