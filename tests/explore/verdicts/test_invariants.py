@@ -88,11 +88,13 @@ def test_data_and_its_password_are_a_warning_and_hide_no_other_leftover() -> Non
     assert findings(explored(objects, objects, objects, *error.accepting_entries, *warning.accepting_entries)) == []
 
 
-def test_a_namespace_that_is_left_is_one_finding_with_the_leftovers_in_it() -> None:
+@pytest.mark.parametrize("data", [[], [claim("1Gi"), secret()]])
+def test_a_namespace_that_is_left_is_one_finding_with_the_leftovers_in_it(data: list[dict]) -> None:
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "default", "uid": "1"}}
-    objects = [namespace, config("1")]
+    objects = [namespace, config("1"), *data]
     (finding,) = ExplorationReport(explored(objects, objects, objects)).findings
-    assert finding.accepting_entries == ["ConfigMap default/a: leftover", "Namespace default: leftover"]
+    assert finding.accepting_entries[0] == "ConfigMap default/a: leftover"
+    assert len(finding.accepting_entries) == len(objects)
 
 
 def test_objects_that_only_a_timeout_reference_has_are_named_as_not_checked() -> None:

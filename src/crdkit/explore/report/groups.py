@@ -113,23 +113,31 @@ def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
     for members in grouped(ordered, lambda observation: observation.step.title).values():
         errors = [observation for observation in members if observation.difference.error]
         warnings = [observation for observation in members if not observation.difference.error]
-        by_remedy = grouped(warnings, partial(_own_remedy, errors))
+        by_remedy = grouped(warnings, partial(_own_remedy, members))
         if errors:
             yield Occurrence(errors[0], by_remedy.pop(frozenset(), ()))
             yield from map(Occurrence, errors[1:])
         yield from (Occurrence(lead, others) for lead, *others in by_remedy.values())
 
 
-def _own_remedy(errors: Sequence[Observation], warning: Observation) -> frozenset[DifferenceRule]:
-    """Return the rule of a warning if that needs a fix of its own, or else nothing.
+def _own_remedy(members: Sequence[Observation], warning: Observation) -> frozenset[DifferenceRule]:
+    """Return the rule of a warning if that needs a fix of its own, or else nothing. ``members`` are those of its step.
 
-    A Namespace that is left has the same cause as the leftovers in it, as when a namespaced resource owns it.
+    A Namespace that is left has the same cause as the leftovers in it, as when a namespaced resource owns it. So if one
+    of them is an error, all go with that.
     """
     rule = warning.difference.rule
-    error_keys = (error.difference.key for error in errors if error.difference.rule is rule)
-    if any(key and warning.difference.key == ObjectKey(NAMESPACE, "", key.namespace) for key in error_keys):
+    alike = [member.difference for member in members if member.difference.rule is rule]
+    left = {difference.key for difference in alike}
+    with_error = {_namespace_of(difference.key) for difference in alike if difference.error and difference.key}
+    if warning.difference.key and _namespace_of(warning.difference.key) in left & with_error:
         return frozenset()
     return frozenset(_ONE_REMEDY) & {rule}
+
+
+def _namespace_of(key: ObjectKey) -> ObjectKey:
+    """Return the key of the Namespace that an object is in, or is."""
+    return key if key.group_kind == NAMESPACE else ObjectKey(NAMESPACE, "", key.namespace)
 
 
 def _simplicity(occurrence: Occurrence) -> tuple[bool, bool, bool, int, bool]:
