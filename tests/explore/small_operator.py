@@ -1,14 +1,18 @@
 """An operator for Kites that does only the one thing that its argument names. It starts quickly."""
 
 import contextlib
+import itertools
 import json
 import sys
 import time
 import urllib.error
+from datetime import UTC, datetime
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1] / "support/explore"))
 from plain_client import send
+
+PASSES = itertools.count()
 
 
 def apply(kite, kind, name, **content):
@@ -16,6 +20,12 @@ def apply(kite, kind, name, **content):
     owner = {"apiVersion": "example.com/v1", "kind": "Kite", "name": metadata["name"], "uid": metadata["uid"]}
     obj = {"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "ownerReferences": [owner]}, **content}
     send("PATCH", f"{kind.lower()}s", metadata["namespace"], f"/{name}?fieldManager=small", obj, "apply-patch+yaml")
+
+
+def stamp(kite, precision="seconds"):
+    metadata = kite["metadata"]
+    status = {"checked": datetime.now(UTC).isoformat(timespec=precision)}
+    send("PATCH", "kites", metadata["namespace"], f"/{metadata['name']}/status", {"status": status}, "merge-patch+json")
 
 
 def reconcile(kite):
@@ -33,8 +43,12 @@ def reconcile(kite):
             )
         case "stamp":
             time.sleep(1.1)
-            status = {"checked": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
-            send("PATCH", "kites", namespace, f"/{name}/status", {"status": status}, "merge-patch+json")
+            stamp(kite)
+        case "clock":  # It comes to rest when two passes fall into one second, which a lagging watch prevents.
+            stamp(kite)
+        case "late":  # After the many passes of a lagging watch, each of its timestamps is a new one.
+            time.sleep(0.1)
+            stamp(kite, "microseconds" if next(PASSES) >= 4 else "seconds")
         case "finalizer":
             send("PATCH", "kites", namespace, f"/{name}", {"metadata": {"finalizers": ["a.b/c"]}}, "merge-patch+json")
         case "event":

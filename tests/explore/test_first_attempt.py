@@ -92,6 +92,14 @@ def test_a_timestamp_that_changes_once_a_second_is_an_error() -> None:
     assert "Error 1: In a fresh install, the operator never stops writing Kite.example.com default/a." in result.stdout
 
 
+@pytest.mark.parametrize(("task", "summary"), [("clock", "faults: 1 passed"), ("late", "faults: 1 failed")])
+def test_a_loop_is_an_error_only_if_it_outlasts_a_lagging_watch(task: str, summary: str) -> None:
+    arguments = ["crd.yaml", "kite.yaml", "--only=faults:lag:1", "--recovery-timeout=10s", "--", *OPERATOR, task]
+    command = [sys.executable, "-m", "crdkit", "explore", *arguments]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert summary in result.stderr, result.stdout + result.stderr
+
+
 def test_a_failed_handler_ends_the_exploration_before_its_retry() -> None:
     operator = [sys.executable, "-m", "kopf", "run", "-A", "--standalone", Path(__file__).with_name("kopf_operator.py")]
     result = run_explore("crd.yaml", "kite.yaml", "--recovery-timeout=1h", "--", *operator)

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from crdkit.explore.transcripts.output import logged_errors, panic_origin, signature_of, summarize
+from crdkit.explore.transcripts.output import logged_errors, panic_origin, root_cause, signature_of, summarize
 from crdkit.explore.transcripts.transcript import Line
 
 
@@ -31,6 +31,13 @@ def test_the_error_at_the_end_of_a_long_console_line_is_part_of_its_signature() 
     lines = [f'12:00\tERROR\tReconciler error\t{{"name": "{"n" * 500}", "error": "{error}"}}' for error in ("x", "y")]
     assert summarize(lines[0]) == "12:00\tERROR\tReconciler error: x"
     assert signature_of(lines[0]) != signature_of(lines[1])
+
+
+@pytest.mark.parametrize(
+    ("end", "cause"), [("timeout", "timeout"), ("", "no login"), ('"(hidden 1f)"', "no login"), ("x" * 500, "x" * 383)]
+)
+def test_the_root_cause_has_words_that_identify_the_error(end: str, cause: str) -> None:
+    assert root_cause(summarize(f"ERROR: no login: {end}")) == cause
 
 
 def test_a_line_has_the_same_signature_in_another_time_zone() -> None:

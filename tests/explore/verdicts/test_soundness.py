@@ -163,10 +163,13 @@ def test_a_handler_may_fail_in_one_of_three_references(failures: int, is_broken:
     assert (reference.is_broken, bool(reference.lone_problems)) == (is_broken, not is_broken)
 
 
-def test_a_handler_is_recognized_if_a_part_of_its_name_is_hidden() -> None:
-    failed = step([kite()], output=[Line(1, "Handler 'create_(hidden 450106db)' failed permanently: no")])
-    (problem,) = soundness.problems_of(transcript(ReferenceRun(0), failed), failed, Ignore([]))
-    assert """--ignore "Log: *Handler 'create_*' failed permanently*".""" in problem.description
+@pytest.mark.parametrize(("value", "pattern"), [("wonder", "create_*' failed"), ("failed", "create_wonder' *")])
+def test_a_handler_is_recognized_whatever_a_secret_has(value: str, pattern: str) -> None:
+    failed = step([kite()], output=[Line(1, "Handler 'create_wonder' failed permanently: no")])
+    run = transcript(ReferenceRun(0), failed)
+    run.secrets = frozenset([value])
+    (problem,) = soundness.problems_of(run, failed, Ignore([]))
+    assert f"""--ignore "Log: *Handler '{pattern} permanently*".""" in problem.description
 
 
 def test_a_pod_that_waits_for_a_claim_needs_no_nodes() -> None:

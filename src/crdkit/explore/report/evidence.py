@@ -8,7 +8,7 @@ from typing import Final
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.explore.transcripts.keys import describe, is_custom, key_of
-from crdkit.explore.transcripts.output import describe_line, logged_errors, summarize
+from crdkit.explore.transcripts.output import cut, describe_line, logged_errors
 from crdkit.explore.transcripts.transcript import StepTranscript, Transcript
 from crdkit.explore.verdicts.verdict import Observation
 
@@ -26,10 +26,10 @@ def conditions(step: StepTranscript) -> Iterator[str]:
         for condition in items_at(obj, "status", "conditions"):
             state = f"{string_at(condition, 'type')}={value_at(condition, 'status')}"
             parts = [name, state, string_at(condition, "reason"), string_at(condition, "message")]
-            yield summarize(": ".join(filter(None, parts)))
+            yield cut(": ".join(filter(None, parts)))
         for path, value in paths.scalars(obj.get("status"), paths.ROOT / "status"):
             if (" " in str(value) or path[1:] in (("phase",), ("state",))) and path[1:2] != ("conditions",):
-                yield summarize(f"{name}: {paths.format_path(path)}: {value}")
+                yield cut(f"{name}: {paths.format_path(path)}: {value}")
 
 
 def statements(observation: Observation, references: Sequence[Transcript]) -> list[str]:
@@ -52,5 +52,5 @@ def statements(observation: Observation, references: Sequence[Transcript]) -> li
     return [
         *(text for text in conditions(step) if text not in usual_conditions),
         *map(describe_line, lines),
-        *(f"An Event about {describe(key)}: {summarize(text)}" for _, key, text in events[-_LAST_LINES:]),
+        *(f"An Event about {describe(key)}: {cut(text)}" for _, key, text in events[-_LAST_LINES:]),
     ]

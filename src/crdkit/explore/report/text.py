@@ -20,7 +20,7 @@ from crdkit.explore.report.titles import input_of, title_of
 from crdkit.explore.transcripts import CHECKS
 from crdkit.explore.transcripts.fields import TIME, sorted_fields, without_times
 from crdkit.explore.transcripts.keys import JOB, describe, is_custom, key_of
-from crdkit.explore.transcripts.output import describe_line, logged_errors, summarize
+from crdkit.explore.transcripts.output import cut, describe_line, logged_errors
 from crdkit.explore.verdicts.differences import DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -53,7 +53,7 @@ def describe_reference(reference: Reference) -> str:
         changes = {
             "created": _described(state.keys - before),
             "deleted": _described(deleted),
-            "warning Events:": [summarize(event.text) for event in step.events if is_custom(event.key)][:_SHOWN_FIELDS],
+            "warning Events:": [cut(event.text) for event in step.events if is_custom(event.key)][:_SHOWN_FIELDS],
             "rejected": sorted(
                 {f"{request.target} ({request.code})" for request in step.requests if request.is_rejected}
             ),

@@ -44,10 +44,13 @@ def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
     quiet = run.setup.timing.quiet
     if history.type == "lag":
         quiet += run.setup.timing.lag
-        attempt.recorder.is_lagging = True
+        # The lag ends before the step is checked. With a late cache, an operator that stamps its status writes in
+        # each pass, as the Llama Stack operator does. That is no loop of its own.
+        with attempt.recording_failure():
+            run.settle(quiet)
+        run.server.faults.clear()
     attempt.wait(quiet)
     run.server.faults.clear()
-    attempt.recorder.is_lagging = False
     if run.operator.has_met_fault:
         for later in range(index + 1, len(run.setup.scenario.steps)):
             attempt.perform(later, Phase.FAULT)

@@ -37,9 +37,6 @@ class Recorder:
         self.steps: list[StepTranscript] = []
         """The steps so far. The last one is as of the last call of `capture`."""
         self._conditions: Sequence[Condition] = ()
-        self.is_lagging = False
-        """Whether a watch is late. An operator that stamps its status then sees a new second in each pass, as the
-        Llama Stack operator does. That is no loop of its own, so changes of timestamps are not recorded."""
 
     def begin(self, title: str, phase: Phase, index: int, conditions: Sequence[Condition] = ()) -> None:
         """Begin a step, which takes over where the previous one was last captured."""
@@ -78,12 +75,12 @@ class Recorder:
             last_change=changes[-1].seconds if changes else step.began,
             snapshot=self._moved(journal.snapshot(self.namespace)),
             requests=self._moved(_both_ends(requests)),
-            output=self._moved(self._without_secrets(last_lines(output, _MAX_LINES))),
+            output=self._moved(self._with_redacted(last_lines(output, _MAX_LINES))),
             events=self._moved(
                 [event for event in journal.events.values() if self._is_own(event.seconds, event.key.namespace)]
             ),
             changes=self._moved(list(Counter(change.key for change in changes).items())),
-            latest_changes=[] if self.is_lagging else self._moved(latest),
+            latest_changes=self._moved(latest),
             has_events=journal.last_event > step.began,
             exits=[status for seconds, status in self.run.operator.exits if seconds > step.began],
             unmet=[str(condition) for condition in self._conditions if not condition.is_met(self.run.server)],
@@ -99,19 +96,21 @@ class Recorder:
             failure = earlier._replace(message=f"{earlier.message}\n{failure.message}")
         self.steps[-1].failure = self._moved(failure)
 
-    def _without_secrets(self, lines: list[Line]) -> list[Line]:
-        """Hide the values of Secrets in some output, before a baseline or a suggested ``--ignore`` can quote it."""
+    def _with_redacted(self, lines: list[Line]) -> list[Line]:
+        """Return some output with `Line.redacted`, which is what a report, a baseline or an ``--ignore`` may quote."""
         text = "\n".join(line.text for line in lines)
         data = "".join([text, *(line.exception for line in lines)]).encode(errors="replace")
         hide = self.run.cluster.monitor.redactor().for_data(data, keeps_lines=True) if lines else None
         if hide is None:
             return lines
         texts = hide(text).split("\n")  # A value can span several lines.
-        exceptions = {found.line: found.text for found in logged_exceptions(texts)}  # Each is a part of the text.
-        return [
-            line._replace(text=texts[index], exception=line.exception and exceptions.get(index, hide(line.exception)))
-            for index, line in enumerate(lines)
-        ]
+        # An exception may have only the first line of a value. The origin is missing if the frames have been dropped.
+        exceptions = {(found.line, found.origin): found.text for found in logged_exceptions(texts)}
+        result = []
+        for index, line in enumerate(lines):
+            exception = line.exception and exceptions.get((index, line.origin), hide(line.exception))
+            result.append(line._replace(redacted=line._replace(text=texts[index], exception=exception)))
+        return result
 
     def _is_own(self, seconds: float, namespace: str) -> bool:
         """Return whether something that happened at a time and in a namespace belongs to the current step."""

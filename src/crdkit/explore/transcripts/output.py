@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from typing import Final
 
+from crdkit.apiserver.trace.secrets import PLACEHOLDER
 from crdkit.explore.transcripts.transcript import Failure, Line
 
 _ERROR_LEVEL: Final = re.compile(
@@ -37,7 +38,8 @@ def is_panic(text: str) -> bool:
 
 
 def describe_line(line: Line) -> str:
-    """Return the summary of a line of output, followed by the exception that it reports."""
+    """Return the summary of a line of output, followed by the exception that it reports, without secrets."""
+    line = line.redacted or line
     summary = summarize(line.text)
     return summary if line.exception in summary else f"{summary} {line.exception}"
 
@@ -48,7 +50,7 @@ def is_webhook_failure(failure: Failure) -> bool:
     return failure.code >= 500 and (_UNREACHABLE_WEBHOOK in failure.message or is_panic(failure.message))
 
 
-def cut(text: str, length: int) -> str:
+def cut(text: str, length: int = _MAX_SUMMARY_LENGTH) -> str:
     """Return at most ``length`` characters of a text, up to a space or a quote. Half a secret could not be hidden."""
     if len(text) <= length:
         return text
@@ -64,16 +66,17 @@ def summarize(text: str) -> str:
     if fields := _JSON_FIELD.findall(content):
         parts = [heading, *(_unquoted(value) for _, value in fields)]
         text = ": ".join(filter(None, parts))
-    return cut(text, _MAX_SUMMARY_LENGTH)
+    return text[:_MAX_SUMMARY_LENGTH]
 
 
 def root_cause(summary: str) -> str:
     """Return the end of a summarized line, such as ``timeout`` for ``ERROR: cannot sync: timeout``.
 
     Go programs put their own words before an error that they pass on, so the end identifies the error. It also has no
-    timestamp, and is the same in the summary and in the line.
+    timestamp, and is the same in the summary and in the line. An end that is empty or a secret identifies nothing.
     """
-    return summary.rpartition(": ")[2]
+    parts = [part for part in summary.split(": ") if _WORD.search(PLACEHOLDER.sub("", part))]
+    return parts[-1] if parts else summary
 
 
 def signature_of(text: str) -> str:
@@ -90,7 +93,8 @@ def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
     for line in lines:
         text = line.text + line.exception
         if (line.exception or _ERROR_LEVEL.search(text)) and not any(conflict in text for conflict in _CONFLICTS):
-            errors.setdefault(signature_of(line.text) + signature_of(line.exception), []).append(line)
+            shown = line.redacted or line  # A generated password differs in each run.
+            errors.setdefault(signature_of(shown.text) + signature_of(shown.exception), []).append(line)
     return errors
 
 

@@ -52,6 +52,8 @@ class Line(NamedTuple):
     """If the line reports a Go panic or an exception with a stack trace, the function that has caused it."""
     exception: str = ""
     """The type and the message of that exception."""
+    redacted: Line | None = None
+    """The line without secrets, if it may have any. Checks read the original, since a secret can be any word."""
 
     def mentions(self, name: str) -> bool:
         """Return whether a name is in the line or in the message of its exception."""
