@@ -6,6 +6,7 @@ import base64
 import json
 
 import pytest
+import yaml
 
 from crdkit.apiserver.trace import secrets
 from crdkit.apiserver.trace.secrets import PLACEHOLDER, SecretValues
@@ -63,6 +64,20 @@ def test_oldest_values_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
 )
 def test_the_default_forms_of_a_value_are_hidden(form: str) -> None:
     assert PLACEHOLDER.fullmatch(known("""ro's"e&tulip 9ü\n""").hide(form))
+
+
+@pytest.mark.parametrize("style", [None, "'", '"'])
+@pytest.mark.parametrize("start", ["host=db", '{"user": "it\'s"}', "one\ntwo"])
+def test_a_value_is_hidden_where_yaml_has_folded_it(start: str, style: str | None) -> None:
+    value = f"{start} {'option=default ' * 12}password=tulip9"
+    folded = yaml.safe_dump({"value": value}, default_style=style)
+    assert folded.count("\n") > 2
+    assert "tulip9" not in known(value).hide(folded) + known(value).hide(json.dumps(folded))
+
+
+@pytest.mark.parametrize("form", [r"o\'a;b:c,d@e", "o%27a%3Bb:c%2Cd@e", "o%27a;b:c,d@e"])
+def test_a_value_is_hidden_in_a_longer_python_string_and_in_the_path_of_a_url(form: str) -> None:
+    assert PLACEHOLDER.fullmatch(known("o'a;b:c,d@e").hide(form))
 
 
 def test_an_ordinary_word_is_hidden_only_where_it_stands_alone() -> None:

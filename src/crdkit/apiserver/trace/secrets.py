@@ -60,6 +60,8 @@ _PLAIN_RUN: Final = re.compile(r'[^\x00-\x1f"\\<>&\u2028\u2029]+')
 """Characters that JSON never escapes."""
 _GAP: Final = re.compile(r"(?>(?:\n|\\++n)(?>[ \t\n]|\\++[nt])*+|\\++)++")
 """Matches what varies between copies of a value. Each quoting adds backslashes, and klog and YAML indent lines."""
+_GAP_OR_SPACE: Final = re.compile(f"(?>{_GAP.pattern}| )++")
+"""Matches a gap in a copy. YAML folds a long line at some of its spaces, so one form of a value has a gap for each."""
 _PROBED_PARTS: Final = 20
 """How many parts of a value must occur in a text before it is searched for the whole."""
 _BYTES_PER_MATCH: Final = 20_000
@@ -67,6 +69,8 @@ _BYTES_PER_MATCH: Final = 20_000
 _SECRET_KIND: Final = re.compile(r'kind\\++":\\++"Secret\\')
 _QUOTED_OBJECT: Final = re.compile(r'(?<=Invalid value: )\\*+"\{(?:[^\n]*\}\\*+"|[^\n]*+)')
 """Matches the whole object in the error for a patch that cannot be decoded."""
+_SAFE_IN_URLS: Final = ("", "/", "$&+,;=", "$&+=:@", "$&+,/:;=@")
+"""What Python leaves unescaped in a URL, and Go in a password, a path segment and a path."""
 _KEY_TYPES: Final = ("", "RSA ", "EC ", "DSA ", "OPENSSH ", "ENCRYPTED ")
 _ENCODED_KEYS: Final = [base64.b64encode(f"-----BEGIN {name}PRIVATE KEY".encode()).decode()[:28] for name in _KEY_TYPES]
 _CREDENTIAL: Final = re.compile(
@@ -172,8 +176,8 @@ class Redactor:
         candidates = {value for finder in self._finders for value in finder.candidates(data)}
         if not candidates:
             return None
-        # The longest come first, since they may contain others.
-        values = sorted(candidates.difference(_CREDENTIAL_SAMPLES), key=len, reverse=True)
+        # The longest come first, since they may contain others. A text comes before its folded form, which matches too.
+        values = sorted(candidates.difference(_CREDENTIAL_SAMPLES), key=lambda value: (len(value), value), reverse=True)
         split_values = [(value, _parts(value)) for value in values]
 
         def replacement(value: str, copy: str) -> str:
@@ -243,7 +247,7 @@ def _match_parts(text: str, start: int, parts: Sequence[str]) -> tuple[int, bool
     """Return how far the parts of a value follow each other from a place where the first is, and whether all do."""
     end = start + len(parts[0])
     for part in parts[1:]:
-        gap = _GAP.match(text, end)
+        gap = _GAP_OR_SPACE.match(text, end)
         if not gap or not text.startswith(part, gap.end()):
             return end, False
         end = gap.end() + len(part)
@@ -299,9 +303,12 @@ class SecretValues:
         """Return a text without the secrets that are known now."""
         return self.redactor().text(text)
 
-    def add_name(self, name: str) -> None:
-        """Remember the name of an object. An ordinary word that names an object is public, even if a Secret has it."""
-        if name in self._names or len(self._names) >= _MAX_NAMES or not _WORD.fullmatch(name):
+    def add_name(self, name: str, *, is_host: bool = False) -> None:
+        """Remember the name of an object. An ordinary word that names an object is public, even if a Secret has it.
+
+        So is any name that ``is_host``. The Secret of a database often has its Service, as in ``host: orders-rw``.
+        """
+        if name in self._names or len(self._names) >= _MAX_NAMES or not (is_host or _WORD.fullmatch(name)):
             return
         self._names.add(name)
         if self._values.pop(name, None) is not None:
@@ -384,9 +391,11 @@ def _printed(data: bytes) -> Iterator[str]:
     yield " ".join(map(str, data))  # Go's %v
     yield ", ".join(map(hex, data))  # Go's %#v
     text = data.decode(errors="replace")
-    quoted = {*_in_json(text), fmt.quote(text)[1:-1], repr(text)[1:-1], repr(data)[2:-1], text.replace("'", "''")}
+    in_yaml = {text, text.replace("'", "''"), stdlib_json.dumps(text, ensure_ascii=False)[1:-1]}
+    quoted = {*_in_json(text), fmt.quote(text)[1:-1], repr(text)[1:-1], repr(data)[2:-1], text.replace("'", "\\'")}
+    quoted |= in_yaml | {form.replace(" ", "\n") for form in in_yaml}
     if b"\n" not in data:
-        quoted |= {quote(data), quote(data, safe=""), quote_plus(data), quote(data, safe="$&+,;=")}
+        quoted |= {quote_plus(data), *(quote(data, safe=safe) for safe in _SAFE_IN_URLS)}
     for form in quoted:
         yield form
         yield from _in_json(form)

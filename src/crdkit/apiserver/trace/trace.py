@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple, cast
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.scheme.kinds import SECRET
+from crdkit.apimachinery.scheme.kinds import SECRET, find_kind
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Event, Revision
 from crdkit.apiserver.trace import retention
@@ -32,6 +32,7 @@ INTERNAL: Final = "/registry/crdkit/"
 DELIVERY_SECONDS: Final = 0.2
 """How long a `Delivery` takes further revisions. An entry for each event would add much to the cost of a write."""
 _MAX_DELIVERED: Final = 100
+_SERVICE: Final = find_kind("v1", "Service")
 _MAX_DELETED: Final = 200_000
 
 
@@ -125,7 +126,7 @@ class Trace:
         if event.value and event.key.startswith(SECRET.prefix):
             self.secrets.add_secret(json.decode(event.value))
         elif event.previous is None:
-            self.secrets.add_name(event.key.rpartition("/")[2])
+            self.secrets.add_name(event.key.rpartition("/")[2], is_host=event.key.startswith(_SERVICE.prefix))
         if not event.value and len(self._deleted) < _MAX_DELETED:
             self._deleted.add(hash(event.key))
         change = self._unclaimed[event.revision] = ChangeEntry(event)
