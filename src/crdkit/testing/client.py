@@ -292,7 +292,7 @@ class Client:
         if response.code >= 300:
             is_status = isinstance(response.body, dict)
             status = response.body if is_status else failure(response.code, "", response.body.strip())
-            raise Rejected(with_hidden_strings(status, self._redactor().text))
+            raise Rejected(status, with_hidden_strings(status, self._redactor().text))
         body: JsonObject = response.body
         return body
 

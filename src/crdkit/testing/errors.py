@@ -20,14 +20,15 @@ class Cause(NamedTuple):
 
 
 class Rejected(AssertionError):
-    """Raised when the test server rejects a request. ``str()`` gives the server's message.
+    """Raised when the test server rejects a request. ``str()`` gives the server's message, without secrets.
 
     ``code`` is the HTTP status, such as 422, and ``reason`` its name, such as ``Invalid``. ``causes`` has a `Cause`
-    for each field error. ``status`` is the whole Status object.
+    for each field error. ``status`` is the whole Status object. These are as the server sent them, so a test
+    that a message has no secret must look at ``status["message"]``. ``redacted`` is the Status to print.
     """
 
-    def __init__(self, status: JsonObject) -> None:
-        super().__init__(status)
+    def __init__(self, status: JsonObject, redacted: JsonObject | None = None) -> None:
+        super().__init__(redacted or status)
         self.status = status
         self.code: int = status["code"]
         self.reason: str = status.get("reason", "")
@@ -35,7 +36,7 @@ class Rejected(AssertionError):
         self.causes = [Cause(*(cause.get(name, "") for name in Cause._fields)) for cause in causes]
 
     def __str__(self) -> str:
-        return str(self.status["message"])
+        return str(self.args[0]["message"])
 
 
 class WaitTimeout(AssertionError):

@@ -50,6 +50,7 @@ class RecordedRequest:
     changed: bool
     """Whether the request created, modified or deleted an object."""
     _recorded: RequestEntry
+    _redacted_message: str
 
     @property
     def name(self) -> str:
@@ -62,7 +63,7 @@ class RecordedRequest:
         return decode_body(self._recorded.body, self._recorded.content_type, self._recorded.kube)
 
     def __repr__(self) -> str:
-        return f"{self._recorded!r}: {self.message}" if self.message else repr(self._recorded)
+        return f"{self._recorded!r}: {self._redacted_message}" if self.message else repr(self._recorded)
 
 
 def _public(request: RequestEntry, redactor: Redactor) -> RecordedRequest:
@@ -77,10 +78,11 @@ def _public(request: RequestEntry, redactor: Redactor) -> RecordedRequest:
         namespace=info.namespace,
         user=request.user,
         code=request.code,
-        message=request.short_message(redactor.text),
+        message=request.short_message(str),
         fault=request.fault,
         changed=request.changed,
         _recorded=request,
+        _redacted_message=request.short_message(redactor.text),
     )
 
 

@@ -86,9 +86,25 @@ def test_webhook_that_quotes_a_secret(server: Server, output: Callable[[], str])
         raise Denied(str(request.object))
 
     server.webhooks.validate("Secret", deny)
-    with pytest.raises(Rejected, match=r"denied the request: .*\(hidden "):
+    with pytest.raises(Rejected, match=r"denied the request: .*\(hidden ") as error:
         server.apply(secret())
-    assert_hidden(PASSWORD, output())
+    assert_hidden(PASSWORD, output() + repr(error.value))
+
+
+def test_a_test_can_see_that_a_webhook_leaks_a_secret(server: Server, http: httpx2.Client) -> None:
+    def deny(_request: Any) -> None:
+        raise Denied("cannot log in with tulip-9")
+
+    server.apply(secret("tulip-9"))
+    server.webhooks.validate("Namespace", deny)
+    namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "other"}}
+    with pytest.raises(Rejected) as error:
+        server.apply(namespace)
+    http.post("/api/v1/namespaces", json=namespace)
+    (request,) = server.requests(verb="create", kind="Namespace")
+    assert "tulip-9" in error.value.status["message"]
+    assert "tulip-9" in request.message
+    assert "tulip-9" not in f"{error.value} {error.value!r} {request}"
 
 
 @pytest.mark.parametrize("value", [PASSWORD, "x7q"])
@@ -132,6 +148,12 @@ def test_tokens_and_keys(server: Server, output: Callable[[], str]) -> None:
 def test_name_that_a_secret_repeats_stays_readable(server: Server, output: Callable[[], str]) -> None:
     server.apply([secret("postgres", metadata={"name": "postgres-credentials"}), kite("postgres")])
     assert '"name":"postgres"' in output()
+
+
+def test_service_that_a_secret_names_stays_readable(server: Server, output: Callable[[], str]) -> None:
+    service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "orders-rw"}, "spec": {"clusterIP": "None"}}
+    server.apply([secret("orders-rw"), service])
+    assert '"name":"orders-rw"' in output()
 
 
 def test_values_of_rejected_updates_and_selectors(
