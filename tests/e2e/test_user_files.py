@@ -7,6 +7,7 @@ import shlex
 import sqlite3
 import subprocess
 import sys
+from collections.abc import Callable
 from contextlib import ExitStack, closing
 from pathlib import Path
 
@@ -84,6 +85,30 @@ def test_a_backup_replaces_only_a_backup() -> None:
     assert [crdkit(f"storage backup {name} --data-dir state").returncode for name in targets] == [0, 0, 1, 1, 1, 1]
 
 
+def test_a_truncated_store_does_not_replace_a_backup() -> None:
+    crdkit("run --data-dir . -- true")
+    crdkit("storage backup backup.db --data-dir .")
+    content = Path("backup.db").read_bytes()
+    Path("store/state.db").write_bytes(b"")
+    assert "has no objects" in crdkit("storage backup backup.db --data-dir .").stderr
+    assert Path("backup.db").read_bytes() == content
+
+
+def test_a_restore_keeps_a_write_ahead_log_without_its_database() -> None:
+    crdkit("run --data-dir . -- true")
+    crdkit("storage backup backup.db --data-dir .")
+    Path("store/state.db").rename("store/state.db-wal")
+    assert "already contains a store" in crdkit("storage restore backup.db --data-dir .").stderr
+    assert Path("store/state.db-wal").exists()
+
+
+def test_the_replacement_for_kind_writes_nothing_into_the_data_directory() -> None:
+    Path("kind").mkdir()
+    Path("kind/kind").write_text(MINE)
+    assert crdkit("run --fake-kind --data-dir . -- kind get clusters").returncode == 0
+    assert [path.read_text() for path in Path("kind").iterdir()] == [MINE]
+
+
 def test_a_database_of_another_program_is_not_used_as_a_store() -> None:
     Path("store").mkdir()
     with closing(sqlite3.connect("store/state.db")) as database:
@@ -93,11 +118,13 @@ def test_a_database_of_another_program_is_not_used_as_a_store() -> None:
     assert Path("store/state.db").read_bytes() == content
 
 
-def test_a_restart_keeps_what_was_added_to_the_kubeconfig() -> None:
+@pytest.mark.parametrize("encode", [yaml.encode, lambda config: json.dumps(config, indent=2).encode()])
+def test_a_restart_keeps_what_was_added_to_the_kubeconfig(encode: Callable[[dict], bytes]) -> None:
     crdkit("run --data-dir . -- true")
     config = json.loads(Path("kubeconfig").read_text())
     config["users"].append({"name": "admin", "user": {"token": "mine"}})
-    Path("kubeconfig").write_bytes(yaml.encode(config | {"contexts": None}))
+    config["clusters"][0]["cluster"]["tls-server-name"] = "localhost"
+    Path("kubeconfig").write_bytes(encode(config | {"contexts": None}))
     assert crdkit("run --data-dir . -- true").returncode == 0
     assert [user["name"] for user in json.loads(Path("kubeconfig").read_text())["users"]] == ["crdkit-admin", "admin"]
 
@@ -107,6 +134,12 @@ def test_an_upgrade_does_not_write_through_a_link() -> None:
     Path("crd.yaml").write_text(old)
     Path("link.yaml").symlink_to("crd.yaml")
     assert "is a link" in crdkit("versions upgrade-v1beta1 --in-place link.yaml").stderr
+    Path("project").mkdir()
+    Path("outside").mkdir()
+    Path("outside/crd.yaml").write_text(old)
+    Path("project/crds").symlink_to("../outside")
+    assert "a link leads to it" in crdkit("versions upgrade-v1beta1 --in-place project").stderr
+    assert Path("outside/crd.yaml").read_text() == old
     assert Path("crd.yaml").read_text() == old
 
 

@@ -65,6 +65,15 @@ def test_only_a_public_file_keeps_its_mode(mode: int, expected: int, tmp_path: P
     assert path.stat().st_mode & 0o777 == expected
 
 
+@pytest.mark.skipif(not hasattr(os, "geteuid") or os.geteuid() != 0, reason="needs root")
+def test_a_public_file_keeps_its_owner(tmp_path: Path) -> None:
+    path = tmp_path / "file"
+    path.touch()
+    os.chown(path, 1000, 1001)
+    own_files.write(path, b"new", own_files.ANY, own_files.PUBLIC)
+    assert (path.stat().st_uid, path.stat().st_gid) == (1000, 1001)
+
+
 @needs_posix
 @pytest.mark.parametrize("name", ["../a", "/a", "link/a"])
 def test_a_name_cannot_leave_its_directory(name: str, tmp_path: Path) -> None:

@@ -19,8 +19,8 @@ from crdkit.system import own_files
 _SECTIONS: Final = ("clusters", "users", "contexts")
 _KEYS: Final = frozenset(["apiVersion", "kind", "preferences", "current-context", "extensions", *_SECTIONS])
 _BLANK: Final = re.compile(rb"\A\s*+\Z")
-_SIGNATURE: Final = re.compile(rb'(?m)"name":"crdkit","cluster"|^    server: \S++\n  name: crdkit$')
-"""Recognizes a kubeconfig with the cluster of crdkit, also after kubectl has rewritten it as YAML."""
+_SIGNATURE: Final = re.compile(rb'(?m)\bname"?: ?"?crdkit(?:-admin)?(?:"|\r?$)')
+"""Recognizes a kubeconfig with an entry of crdkit, also after kubectl or an editor has rewritten it."""
 
 
 def load_or_create_token(path: Path) -> str:

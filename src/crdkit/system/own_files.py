@@ -64,7 +64,11 @@ def replacing(path: Path, signature: re.Pattern[bytes], mode: int = PRIVATE) -> 
         if mode == PUBLIC and os.path.lexists(path):
             if not os.access(path, os.W_OK):
                 raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
-            os.chmod(temporary, stat.S_IMODE(os.stat(path).st_mode))
+            status = os.stat(path)
+            if hasattr(os, "chown"):  # In a container, crdkit is often root and the project is the user's.
+                with contextlib.suppress(OSError):  # Only root may give a file away.
+                    os.chown(temporary, status.st_uid, status.st_gid, follow_symlinks=False)
+            os.chmod(temporary, stat.S_IMODE(status.st_mode))
         yield temporary
         os.replace(temporary, path)
     except OSError as error:

@@ -101,8 +101,10 @@ def _retire(directory: Path, target: Path, names: Sequence[str]) -> None:
     """Move earlier certificates out of the way. Raises `OSError` if the directory has more than the given files."""
     with suppress(FileNotFoundError):  # Another server is replacing them too.
         found = {path.name for path in directory.iterdir()}
-        if directory.is_symlink() or (found and HOSTS_FILE not in found) or not found.issubset(names):
-            raise FileExistsError(errno.EEXIST, "it has files that crdkit did not create", str(directory))
+        foreign = found.difference(names) if HOSTS_FILE in found else found
+        if directory.is_symlink() or foreign:
+            path = directory / min(foreign, default="")
+            raise FileExistsError(errno.EEXIST, "it exists, and crdkit did not create it", str(path))
         directory.rename(target)
 
 

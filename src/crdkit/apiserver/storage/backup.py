@@ -48,7 +48,10 @@ def back_up_directory(directory: Path, file: Path) -> int:
         connection.backup(copy)
         copy.execute("PRAGMA journal_mode = DELETE")
         _check(copy, source)
-        return len(_current_entries(copy))
+        count = len(_current_entries(copy))
+        if not count:  # A truncated file must not replace the last backup.
+            raise StorageError("the store has no objects")
+        return count
 
 
 async def back_up(driver: Driver, file: Path) -> int:
@@ -93,7 +96,8 @@ def restore_directory(file: Path, directory: Path, *, replace: bool) -> int:
     """
     target = directory / connections.NAME
     with _opened_backup(file) as backup, _locked(directory):
-        if target.exists() and not replace:
+        # After a crash, the write-ahead log alone can have all objects.
+        if (target.exists() or Path(f"{target}-wal").exists()) and not replace:
             raise NotEmpty(f"{directory} already contains a store")
         with _atomic_write(target, own_files.ANY) as temporary, _created(temporary) as copy:
             backup.backup(copy)

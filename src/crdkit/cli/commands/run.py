@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import tempfile
 import time
 from collections.abc import Sequence
 from contextlib import nullcontext
@@ -138,7 +139,8 @@ def _report(message: str) -> None:
 def _kind_stand_in(settings: Settings) -> StandIn:
     from crdkit.testing.envtest.kind.installation import StandIn  # noqa: PLC0415 (start-up time)
 
-    return StandIn(settings)
+    directory = click.get_current_context().with_resource(tempfile.TemporaryDirectory(prefix="crdkit-kind-"))
+    return StandIn(settings, Path(directory))
 
 
 def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:

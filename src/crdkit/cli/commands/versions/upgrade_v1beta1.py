@@ -69,12 +69,20 @@ def upgrade_v1beta1(
                 _print(result.data, is_first=is_first)
                 is_first = False
             elif result.rewritten:
+                _check_location(Path(file), paths)
                 own_files.write(Path(file), result.data, own_files.ANY, own_files.PUBLIC)
     except manifests.NotUpgradable as error:
         reporting.fail(f"{file}: {error}")
     except OSError as error:
         reporting.fail(f"cannot read or write {error.filename}: {error.strerror}")
     sys.exit(1 if failed else 0)
+
+
+def _check_location(file: Path, paths: tuple[str, ...]) -> None:
+    """Exit if a file in one of the directories that the user has named is really outside all of them."""
+    is_below = any(file.is_relative_to(path) for path in paths)
+    if is_below and not any(file.resolve().is_relative_to(Path(path).resolve()) for path in paths):
+        reporting.fail(f"cannot write {file}: a link leads to it, which crdkit does not follow")
 
 
 def _report_syntax_errors(file: str, result: Upgraded) -> bool:

@@ -21,10 +21,13 @@ _PLUGIN: Final = "crdkit_fake_kind"
 
 
 class StandIn:
-    """The stand-in for one server. That must start with ``settings``, so that it accepts kind's client certificate."""
+    """The stand-in for one server. That must start with ``settings``, so that it accepts kind's client certificate.
 
-    def __init__(self, settings: Settings) -> None:
-        self._directory = settings.directory / "kind"
+    Its files go into ``directory``, which must be private and temporary.
+    """
+
+    def __init__(self, settings: Settings, directory: Path) -> None:
+        self._directory = directory
         self._credentials = issue_client_certificate("kubernetes-admin", KUBEADM_ADMINS)
         bundle = self._directory / "client-ca.crt"
         other_authorities = settings.client_ca_file.read_bytes() if settings.client_ca_file else b""
