@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.testing.traces import reading
+from crdkit.testing.traces import files, reading
 from scripts.support.waiting import wait_until
 from tests.support.programs import require_user_namespaces
 
@@ -129,6 +129,18 @@ def test_full_disk_changes_no_exit_status(status: int) -> None:
     assert result.returncode == status
     assert b"No space left on device" in result.stderr
     assert b"Traceback" not in result.stderr
+
+
+def test_full_disk_keeps_the_earlier_trace_with_its_logs() -> None:
+    require_user_namespaces()
+    files.append(Path("trace"), [])
+    files.save_logs(Path("trace.logs"), {"a.log": b"earlier"})
+    Path("full").mkdir()
+    script = 'mount -t tmpfs -o size=12k tmpfs full && cp -a trace trace.logs full && "$@" && cat full/trace.logs/a.log'
+    command = [*RUN, "--trace-file=full/trace", "--", "true"]
+    result = subprocess.run(["unshare", "-rm", "sh", "-c", script, "-", *command], capture_output=True, check=False)
+    assert b"No space left on device" in result.stderr
+    assert result.stdout == b"earlier"
 
 
 @pytest.mark.parametrize("status", [0, 3])

@@ -108,11 +108,10 @@ def run(
 
     async def job(simulation: Simulation | None, kind: StandIn | None, server: Server, address: Address) -> int:
         section = LiveSection(server, settings, simulation, str(Path.cwd()), first_number=0)
-        if trace_file:  # The server has begun a new trace.
-            files.remove_logs(trace_file)
         if kind:
             await kind.install(address.kubeconfig)
         if not await _prepare(server, simulation, manifests):
+            _remove_earlier_logs(section, trace_file)
             if simulation and simulation.programs:  # Without programs, the findings above say it all.
                 _explain(section, await section.capture(has_failed=True), trace_file)
             return reporting.EXIT_CANNOT_RUN
@@ -120,6 +119,7 @@ def run(
             if console:
                 _report(serving.introduction(address, settings, console))
             status = await _run_command(command, address.kubeconfig, in_cluster, is_temporary=not flags["data_dir"])
+        _remove_earlier_logs(section, trace_file)
         return await _conclude(section, simulation, trace_file, status)
 
     with serving.configured(flags, kube_version, temporary=True) as settings:
@@ -134,6 +134,12 @@ def run(
 
 def _report(message: str) -> None:
     reporting.write(f"crdkit run: {message}", err=True)
+
+
+def _remove_earlier_logs(section: LiveSection, trace_file: Path | None) -> None:
+    """Delete the logs of an earlier trace, unless the server could not replace that."""
+    if trace_file and section.has_file:
+        files.remove_logs(trace_file)
 
 
 def _kind_stand_in(settings: Settings) -> StandIn:
@@ -177,12 +183,12 @@ async def _conclude(section: LiveSection, simulation: Simulation | None, trace_f
 
 def _explain(section: LiveSection, capture: Capture, trace_file: Path | None) -> None:
     """Print the summary, and save the logs and the trace. The server itself writes the trace to ``trace_file``."""
-    is_written = section.close_file_with(capture)
+    section.close_file_with(capture)
     path = trace_file or files.default_path(time.time(), os.getpid())
     try:
         if not trace_file:
             files.append(path, capture.lines)
-        elif not is_written:
+        elif not section.has_file:
             files.replace(path, capture.lines)
         directory = files.log_directory(path)
         footer = files.save_logs(directory, capture.logs) or files.log_location(directory, capture.logs)

@@ -106,10 +106,14 @@ class LiveSection:
 
         return await run_in_thread(encode)
 
-    def close_file_with(self, capture: Capture) -> bool:
-        """Add the objects and the logs of a capture to the server's own trace file. Return False if that has failed."""
-        self._trace.closing_lines = capture.closing_lines
+    @property
+    def has_file(self) -> bool:
+        """Whether the server has been able to write its own trace file so far."""
         return not self._trace.has_lost_file
+
+    def close_file_with(self, capture: Capture) -> None:
+        """Add the objects and the logs of a capture to the server's own trace file."""
+        self._trace.closing_lines = capture.closing_lines
 
     async def caveats(self) -> list[summary.Caveat]:
         """Return the caveats about a pass. This is quick, since it looks only at notes and forbidden users."""
