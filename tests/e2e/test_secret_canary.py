@@ -147,6 +147,17 @@ def test_a_malformed_literal_of_a_secret_generator() -> None:
     assert "tulip9" not in output
 
 
+@needs_helm
+def test_an_unquoted_value_that_helm_takes_for_an_alias() -> None:
+    Path("templates").mkdir()
+    Path("Chart.yaml").write_text("{apiVersion: v2, name: a, version: 1.0.0}")
+    Path("values.yaml").write_text("password: '*tulip9'")
+    Path("templates/secret.yaml").write_text("kind: Secret\nstringData:\n  password: {{ .Values.password }}")
+    output = crdkit("validate .")
+    assert "secret.yaml" in output
+    assert "tulip9" not in output
+
+
 def test_a_secret_that_is_not_valid_yaml() -> None:
     Path("secret.yaml").write_text("kind: Secret\nstringData: {password: *tulip9}")
     assert_hidden(crdkit("validate secret.yaml"))

@@ -13,6 +13,9 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apimachinery.scheme.protobuf import envelope
+from crdkit.apiserver.endpoints.messages import PROTOBUF
 from crdkit.testing import Denied, Rejected, Server, WaitTimeout
 from crdkit.testing.reports import TestTrace
 from crdkit.testing.server import backend_of
@@ -78,6 +81,13 @@ def test_rejected_writes_of_a_secret(server: Server, http: httpx2.Client, output
     assert PASSWORD in responses[0].text
     assert_hidden(PASSWORD, output())
     assert "data: Forbidden: field is immutable when `immutable` is set" in output()
+
+
+def test_update_of_a_missing_secret_in_protobuf(server: Server, http: httpx2.Client, output: Callable[[], str]) -> None:
+    body = envelope.encode(secret(), DEFAULT)
+    assert http.put(f"{SECRETS}/a", content=body, headers={"Content-Type": PROTOBUF}).status_code == 404
+    server.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"copy": PASSWORD}})
+    assert_hidden(PASSWORD, output())
 
 
 def test_webhook_that_quotes_a_secret(server: Server, output: Callable[[], str]) -> None:

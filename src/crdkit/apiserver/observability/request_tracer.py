@@ -7,8 +7,9 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.scheme.kinds import SECRET
+from crdkit.apimachinery.scheme.protobuf import envelope
 from crdkit.apiserver.auth.user import ANONYMOUS
-from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
+from crdkit.apiserver.endpoints.messages import PROTOBUF, HttpRequest, HttpResponse
 from crdkit.apiserver.observability.log_writer import MAX_USER_AGENT_LENGTH
 from crdkit.apiserver.trace.entries import Denial, Effects, Origin, RequestEntry
 from crdkit.apiserver.trace.trace import Trace
@@ -63,13 +64,17 @@ class RequestTracer:
             entry.kube = request.kube
             entry.body = request.body
         if status and request.info.resource == SECRET.plural and isinstance(request.body, bytes):
-            self._add_undecoded_secret(request.body)
+            self._add_undecoded_secret(request, request.body)
         self._trace.add(entry)
 
-    def _add_undecoded_secret(self, body: bytes) -> None:
-        """Remember the values of a rejected write. If it does not decode as a Secret, its error quotes them."""
-        with suppress(json.JsonError):
-            if self._trace.keeps_entries and body and isinstance(sent := json.decode(body), dict):
+    def _add_undecoded_secret(self, request: HttpRequest, body: bytes) -> None:
+        """Remember the values of a write that was rejected before admission. Its error or a log may quote them."""
+        if not self._trace.keeps_entries or not body:
+            return
+        is_protobuf = request.headers.get(b"content-type").startswith(PROTOBUF)
+        with suppress(ValueError):  # A malformed body has no values to find.
+            sent = envelope.decode(envelope.unwrap(body), request.kube) if is_protobuf else json.decode(body)
+            if isinstance(sent, dict):
                 self._trace.secrets.add_secret(sent)
 
 

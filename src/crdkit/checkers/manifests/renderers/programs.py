@@ -251,6 +251,7 @@ def run(name: str, command: Command) -> bytes:
 
 def _failure(name: str, stderr: str) -> ProgramError:
     stderr = re.sub(r"(?s)literal sources \[.*", "a literal is not in the form key=value", stderr)  # It may be secret.
+    stderr = re.sub(r"unknown anchor '[\w-]++'", "unknown anchor", stderr)  # So may an unquoted value after a *.
     return ProgramError(f"'{name}' failed: {' '.join(stderr.split())}", 1, stderr)
 
 
