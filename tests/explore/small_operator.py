@@ -22,10 +22,13 @@ def apply(kite, kind, name, **content):
     send("PATCH", f"{kind.lower()}s", metadata["namespace"], f"/{name}?fieldManager=small", obj, "apply-patch+yaml")
 
 
-def stamp(kite, precision="seconds"):
+def set_status(kite, status):
     metadata = kite["metadata"]
-    status = {"checked": datetime.now(UTC).isoformat(timespec=precision)}
     send("PATCH", "kites", metadata["namespace"], f"/{metadata['name']}/status", {"status": status}, "merge-patch+json")
+
+
+def stamp(kite, precision="seconds"):
+    set_status(kite, {"checked": datetime.now(UTC).isoformat(timespec=precision)})
 
 
 def reconcile(kite):
@@ -49,6 +52,12 @@ def reconcile(kite):
         case "late":  # After the many passes of a lagging watch, each of its timestamps is a new one.
             time.sleep(0.1)
             stamp(kite, "microseconds" if next(PASSES) >= 4 else "seconds")
+        case "pause" if "status" not in kite:
+            time.sleep(4)
+            set_status(kite, {"written": time.time()})
+        case "pause" if "written" in kite["status"]:  # It reports whether the event of its own write was late.
+            is_late = time.time() - kite["status"]["written"] > 6
+            set_status(kite, {"written": None, "phase": "Done", "late": is_late})
         case "finalizer":
             send("PATCH", "kites", namespace, f"/{name}", {"metadata": {"finalizers": ["a.b/c"]}}, "merge-patch+json")
         case "event":

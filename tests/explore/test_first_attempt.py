@@ -100,6 +100,14 @@ def test_a_loop_is_an_error_only_if_it_outlasts_a_lagging_watch(task: str, summa
     assert summary in result.stderr, result.stdout + result.stderr
 
 
+def test_a_watch_still_lags_after_the_operator_has_paused() -> None:
+    Path("pause.yaml").write_text(
+        "{setup: [crd.yaml], steps: [apply: kite.yaml, {wait: kite/a, for: status.phase=Done}]}"
+    )
+    result = run_explore("pause.yaml", "--only=faults:lag:1", "--recovery-timeout=25s", "--", *OPERATOR, "pause")
+    assert "status.late: true, but false in a fresh install" in result.stdout, result.stdout + result.stderr
+
+
 def test_a_failed_handler_ends_the_exploration_before_its_retry() -> None:
     operator = [sys.executable, "-m", "kopf", "run", "-A", "--standalone", Path(__file__).with_name("kopf_operator.py")]
     result = run_explore("crd.yaml", "kite.yaml", "--recovery-timeout=1h", "--", *operator)

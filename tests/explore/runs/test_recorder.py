@@ -17,8 +17,8 @@ from crdkit.testing.monitor import MonitoredServer
 
 pytestmark = pytest.mark.slow
 
-VALUES = {"level": "CRITICAL", "settings": "user=canary-one\npassword=canary-two"}
-TRACEBACK = 'Traceback (most recent call last):\n  File "op.py", line 1, in create\n'
+VALUES = {"level": "CRITICAL", "user": "operator", "settings": "user=canary-one\npassword=canary-two"}
+TRACEBACK = 'Traceback (most recent call last):\n  File "operator.py", line 1, in create\n'
 
 
 @pytest.fixture(scope="module")

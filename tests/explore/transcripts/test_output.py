@@ -40,6 +40,13 @@ def test_the_root_cause_has_words_that_identify_the_error(end: str, cause: str) 
     assert root_cause(summarize(f"ERROR: no login: {end}")) == cause
 
 
+@pytest.mark.parametrize(
+    ("text", "cause"), [("12:00 ERROR no login: (hidden 1f)", "no login"), ("ERROR: (hidden 1f)", "")]
+)
+def test_the_root_cause_lacks_the_time_and_the_level(text: str, cause: str) -> None:
+    assert root_cause(text) == cause
+
+
 def test_a_line_has_the_same_signature_in_another_time_zone() -> None:
     assert signature_of("2027-01-15T08:00:00Z panic: nil map") == signature_of(
         "2027-01-15T09:00:00+01:00 panic: nil map"

@@ -120,17 +120,17 @@ def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
         yield from (Occurrence(lead, others) for lead, *others in by_remedy.values())
 
 
-def _own_remedy(members: Sequence[Observation], warning: Observation) -> frozenset[DifferenceRule]:
-    """Return the rule of a warning if that needs a fix of its own, or else nothing. ``members`` are those of its step.
+def _own_remedy(of_step: Sequence[Observation], warning: Observation) -> frozenset[DifferenceRule]:
+    """Return the rule of a warning if that needs a fix of its own, or else nothing.
 
     A Namespace that is left has the same cause as the leftovers in it, as when a namespaced resource owns it. So if one
-    of them is an error, all go with that.
+    of them is an error among the observations ``of_step``, all go with that.
     """
     rule = warning.difference.rule
-    alike = [member.difference for member in members if member.difference.rule is rule]
-    left = {difference.key for difference in alike}
+    alike = [other.difference for other in of_step if other.difference.rule is rule]
     with_error = {_namespace_of(difference.key) for difference in alike if difference.error and difference.key}
-    if warning.difference.key and _namespace_of(warning.difference.key) in left & with_error:
+    left_namespaces = with_error.intersection(difference.key for difference in alike)
+    if warning.difference.key and _namespace_of(warning.difference.key) in left_namespaces:
         return frozenset()
     return frozenset(_ONE_REMEDY) & {rule}
 

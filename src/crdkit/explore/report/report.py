@@ -294,7 +294,7 @@ def _entry_for(difference: Difference) -> str:
     """Return the value of ``--ignore`` that accepts one difference, or an empty string if there is none."""
     if difference.key:
         return entry_for(difference.key, difference.ignored_as)
-    if not difference.log_pattern:
+    if not difference.log_pattern.strip("*"):
         return ""
     pattern = _NOT_LITERAL.sub("*", difference.log_pattern)[:_MAX_PATTERN_LENGTH]
     return f"Log: {pattern.rstrip('*')}*"

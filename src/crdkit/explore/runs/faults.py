@@ -43,12 +43,7 @@ def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
     run.operator.stays_down = False
     quiet = run.setup.timing.quiet
     if history.type == "lag":
-        quiet += run.setup.timing.lag
-        # The lag ends before the step is checked. With a late cache, an operator that stamps its status writes in
-        # each pass, as the Llama Stack operator does. That is no loop of its own.
-        with attempt.recording_failure():
-            run.settle(quiet)
-        run.server.faults.clear()
+        quiet += 2 * run.setup.timing.lag  # A pass takes time too, so the pause between two writes exceeds the lag.
     attempt.wait(quiet)
     run.server.faults.clear()
     if run.operator.has_met_fault:

@@ -104,11 +104,12 @@ class Recorder:
         if hide is None:
             return lines
         texts = hide(text).split("\n")  # A value can span several lines.
-        # An exception may have only the first line of a value. The origin is missing if the frames have been dropped.
-        exceptions = {(found.line, found.origin): found.text for found in logged_exceptions(texts)}
+        # An exception has only the first line of such a value, so it is read again from the redacted text.
+        # If its frames have been dropped, that would give an unrelated line, which has no origin.
+        exceptions = {(found.line, bool(found.origin)): found.text for found in logged_exceptions(texts)}
         result = []
         for index, line in enumerate(lines):
-            exception = line.exception and exceptions.get((index, line.origin), hide(line.exception))
+            exception = line.exception and exceptions.get((index, bool(line.origin)), hide(line.exception))
             result.append(line._replace(redacted=line._replace(text=texts[index], exception=exception)))
         return result
 

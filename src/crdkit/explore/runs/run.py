@@ -23,6 +23,8 @@ _COMMAND_SECONDS: Final = 300.0
 """How long the script of a ``run`` step may take, so that a script that hangs does not block its worker."""
 _POLL_SECONDS: Final = 0.125
 """The usual pause between two looks at the operator. It is a quarter of the default quiet period."""
+_LOOP_PAUSE_SECONDS: Final = 2.0
+"""An object that has changed within this time may still be in a loop."""
 _IDLE_CPU_SHARE: Final = 0.04
 """The share of a quiet period for which an idle operator may use the CPU, for example to renew its Lease."""
 
@@ -114,7 +116,18 @@ class Run:
         computes all the time is never idle, so the wait also ends once the objects have stayed the same for
         `Timing.busy`. If the objects never stop changing, it ends after a time limit. `is_idle` and `is_settled` say
         which happened.
+
+        If a lagging watch keeps the objects changing, the lag is ended. An operator that stamps its status then sees a
+        new second in each pass, as the Llama Stack operator does, which is no loop of its own.
         """
+        self._wait_for_rest(quiet)
+        changes = self.journal.latest_changes
+        is_changing = changes and self.journal.seconds - changes[-1].seconds <= _LOOP_PAUSE_SECONDS
+        if is_changing and not self.is_idle and self.operator.fault and self.operator.fault.lag:
+            self.server.faults.clear()
+            self._wait_for_rest(quiet)
+
+    def _wait_for_rest(self, quiet: float) -> None:
         timing = self.setup.timing
         began = time.monotonic()
         last_activity = began

@@ -72,11 +72,11 @@ def summarize(text: str) -> str:
 def root_cause(summary: str) -> str:
     """Return the end of a summarized line, such as ``timeout`` for ``ERROR: cannot sync: timeout``.
 
-    Go programs put their own words before an error that they pass on, so the end identifies the error. It also has no
-    timestamp, and is the same in the summary and in the line. An end that is empty or a secret identifies nothing.
+    Go programs put their own words before an error that they pass on, so the end identifies the error. The level, the
+    time before it, and an end that is empty or a secret identify nothing. If nothing else remains, the result is empty.
     """
-    parts = [part for part in summary.split(": ") if _WORD.search(PLACEHOLDER.sub("", part))]
-    return parts[-1] if parts else summary
+    parts = [_ERROR_LEVEL.split(part)[-1].strip() for part in summary.split(": ")]
+    return next((part for part in reversed(parts) if _WORD.search(PLACEHOLDER.sub("", part))), "")
 
 
 def signature_of(text: str) -> str:

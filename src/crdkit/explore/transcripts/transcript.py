@@ -53,7 +53,7 @@ class Line(NamedTuple):
     exception: str = ""
     """The type and the message of that exception."""
     redacted: Line | None = None
-    """The line without secrets, if it may have any. Checks read the original, since a secret can be any word."""
+    """The line without secrets in its text and exception. Checks read the original, since a secret can be any word."""
 
     def mentions(self, name: str) -> bool:
         """Return whether a name is in the line or in the message of its exception."""
