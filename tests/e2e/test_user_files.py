@@ -102,11 +102,11 @@ def test_a_restore_keeps_a_write_ahead_log_without_its_database() -> None:
     assert Path("store/state.db-wal").exists()
 
 
-def test_the_replacement_for_kind_writes_nothing_into_the_data_directory() -> None:
+def test_the_replacement_for_kind_leaves_the_data_directory_as_it_was() -> None:
     Path("kind").mkdir()
     Path("kind/kind").write_text(MINE)
     assert crdkit("run --fake-kind --data-dir . -- kind get clusters").returncode == 0
-    assert [path.read_text() for path in Path("kind").iterdir()] == [MINE]
+    assert [path.read_text() for path in Path().glob("kind*/*")] == [MINE]
 
 
 def test_a_database_of_another_program_is_not_used_as_a_store() -> None:

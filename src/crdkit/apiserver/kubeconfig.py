@@ -19,7 +19,7 @@ from crdkit.system import own_files
 _SECTIONS: Final = ("clusters", "users", "contexts")
 _KEYS: Final = frozenset(["apiVersion", "kind", "preferences", "current-context", "extensions", *_SECTIONS])
 _BLANK: Final = re.compile(rb"\A\s*+\Z")
-_SIGNATURE: Final = re.compile(rb'(?m)\bname"?: ?"?crdkit(?:-admin)?(?:"|\r?$)')
+_SIGNATURE: Final = re.compile(rb'(?m)\bname"?: ?"?crdkit(?:-admin)?(?:[",}]|\r?$)')
 """Recognizes a kubeconfig with an entry of crdkit, also after kubectl or an editor has rewritten it."""
 
 

@@ -78,7 +78,7 @@ def _public(request: RequestEntry, redactor: Redactor) -> RecordedRequest:
         namespace=info.namespace,
         user=request.user,
         code=request.code,
-        message=request.short_message(str),
+        message=request.short_message(hide=lambda text: text),
         fault=request.fault,
         changed=request.changed,
         _recorded=request,

@@ -80,6 +80,11 @@ def test_a_value_is_hidden_in_a_longer_python_string_and_in_the_path_of_a_url(fo
     assert PLACEHOLDER.fullmatch(known("o'a;b:c,d@e").hide(form))
 
 
+def test_a_large_value_with_a_space_after_a_backslash_is_hidden() -> None:
+    value = "path=a\\ b password=tulip9 " + "x" * 40_000
+    assert PLACEHOLDER.fullmatch(known(value).hide(value))
+
+
 def test_an_ordinary_word_is_hidden_only_where_it_stands_alone() -> None:
     text = "postgres-0 of my-postgres and postgresql: db://postgres:postgres@host"
     expected = "postgres-0 of my-postgres and postgresql: db://*:*@host"

@@ -13,7 +13,7 @@ import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from functools import cached_property, lru_cache
+from functools import cache, cached_property, lru_cache
 from itertools import islice, pairwise
 from typing import Any, Final
 from urllib.parse import quote, quote_plus
@@ -147,6 +147,7 @@ class Redactor:
     def __init__(self, finders: Sequence[_Finder], key: bytes) -> None:
         self._finders = finders
         self.key = key
+        self._parts = cache(_parts)  # The sample of a folded form is a single word, which many texts have.
 
     def with_key(self, key: bytes) -> Redactor:
         """Return a redactor for the same values that has the placeholders of another server."""
@@ -178,7 +179,7 @@ class Redactor:
             return None
         # The longest come first, since they may contain others. A text comes before its folded form, which matches too.
         values = sorted(candidates.difference(_CREDENTIAL_SAMPLES), key=lambda value: (len(value), value), reverse=True)
-        split_values = [(value, _parts(value)) for value in values]
+        split_values = [(value, self._parts(value)) for value in values]
 
         def replacement(value: str, copy: str) -> str:
             line_breaks = "\n" * copy.count("\n") if keeps_lines else ""
@@ -239,7 +240,7 @@ def _replace_word(text: str, word: str, placeholder: str) -> str:
 
 def _parts(value: str) -> tuple[str, ...]:
     """Return the parts of a value between its gaps. One that is little more than gaps stays whole."""
-    parts = tuple(filter(None, _GAP.split(value)))
+    parts = tuple(filter(None, (part.strip(" ") for part in _GAP.split(value))))
     return parts if sum(map(len, parts)) >= _MIN_SAMPLE_LENGTH else (value,)
 
 

@@ -145,8 +145,9 @@ def _remove_earlier_logs(section: LiveSection, trace_file: Path | None) -> None:
 def _kind_stand_in(settings: Settings) -> StandIn:
     from crdkit.testing.envtest.kind.installation import StandIn  # noqa: PLC0415 (start-up time)
 
-    directory = click.get_current_context().with_resource(tempfile.TemporaryDirectory(prefix="crdkit-kind-"))
-    return StandIn(settings, Path(directory))
+    settings.directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+    directory = tempfile.TemporaryDirectory(prefix="kind-", dir=settings.directory)
+    return StandIn(settings, Path(click.get_current_context().with_resource(directory)))
 
 
 def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
