@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import pprint
 
 import pytest
 import yaml
@@ -67,7 +68,7 @@ def test_the_default_forms_of_a_value_are_hidden(form: str) -> None:
 
 
 @pytest.mark.parametrize("style", [None, "'", '"'])
-@pytest.mark.parametrize("start", ["host=db", '{"user": "it\'s"}', "one\ntwo"])
+@pytest.mark.parametrize("start", ["host=db", '{"user": "it\'s"}', "one\ntwo", "ü" * 30, "x" + '"' * 60])
 def test_a_value_is_hidden_where_yaml_has_folded_it(start: str, style: str | None) -> None:
     value = f"{start} {'option=default ' * 12}password=tulip9"
     folded = yaml.safe_dump({"value": value}, default_style=style)
@@ -75,9 +76,22 @@ def test_a_value_is_hidden_where_yaml_has_folded_it(start: str, style: str | Non
     assert "tulip9" not in known(value).hide(folded) + known(value).hide(json.dumps(folded))
 
 
+@pytest.mark.parametrize("separator", [" ", "\n"])
+def test_a_value_is_hidden_where_pprint_has_split_it(separator: str) -> None:
+    value = f"host=db{separator}{'option=default ' * 12}password=tulip9"
+    printed = pprint.pformat({"value": value})  # The models of the Kubernetes client print themselves like this.
+    assert printed.count("\n") > 2
+    assert "tulip9" not in known(value).hide(printed) + known(value).hide(json.dumps(printed))
+
+
 @pytest.mark.parametrize("form", [r"o\'a;b:c,d@e", "o%27a%3Bb:c%2Cd@e", "o%27a;b:c,d@e"])
 def test_a_value_is_hidden_in_a_longer_python_string_and_in_the_path_of_a_url(form: str) -> None:
     assert PLACEHOLDER.fullmatch(known("o'a;b:c,d@e").hide(form))
+
+
+def test_a_value_whose_last_line_ends_in_a_quote_is_hidden() -> None:
+    value = 'password=tulip9\nuser="app"\n'
+    assert "tulip9" not in known(value).hide(json.dumps(value))
 
 
 def test_a_large_value_with_a_space_after_a_backslash_is_hidden() -> None:

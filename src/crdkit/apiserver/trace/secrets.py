@@ -60,8 +60,11 @@ _PLAIN_RUN: Final = re.compile(r'[^\x00-\x1f"\\<>&\u2028\u2029]+')
 """Characters that JSON never escapes."""
 _GAP: Final = re.compile(r"(?>(?:\n|\\++n)(?>[ \t\n]|\\++[nt])*+|\\++)++")
 """Matches what varies between copies of a value. Each quoting adds backslashes, and klog and YAML indent lines."""
-_GAP_OR_SPACE: Final = re.compile(f"(?>{_GAP.pattern}| )++")
-"""Matches a gap in a copy. YAML folds a long line at some of its spaces, so one form of a value has a gap for each."""
+_FOLD: Final = re.compile(f"(?>{_GAP.pattern}| )*+")
+"""Matches what a copy has for a gap. One form of a value has a gap wherever YAML or pprint can fold a long line."""
+_PPRINT_FOLD: Final = re.compile(f"{_FOLD.pattern}['\"]{_GAP.pattern}['\"]{_FOLD.pattern}")
+_FOLDABLE: Final = re.compile(r" |\\(?:x..|u.{4}|U.{8}|.)")
+"""Matches a space or an escape, after which PyYAML can fold a string in double quotes."""
 _PROBED_PARTS: Final = 20
 """How many parts of a value must occur in a text before it is searched for the whole."""
 _BYTES_PER_MATCH: Final = 20_000
@@ -248,7 +251,9 @@ def _match_parts(text: str, start: int, parts: Sequence[str]) -> tuple[int, bool
     """Return how far the parts of a value follow each other from a place where the first is, and whether all do."""
     end = start + len(parts[0])
     for part in parts[1:]:
-        gap = _GAP_OR_SPACE.match(text, end)
+        gap = _FOLD.match(text, end)
+        if gap and not text.startswith(part, gap.end()):
+            gap = _PPRINT_FOLD.match(text, end)
         if not gap or not text.startswith(part, gap.end()):
             return end, False
         end = gap.end() + len(part)
@@ -387,14 +392,28 @@ def _in_json(text: str) -> set[str]:
     return {encoded.decode(), json.escape_html(encoded).decode(), stdlib_json.dumps(text)[1:-1]}
 
 
+def _in_yaml(text: str) -> set[str]:
+    """Return a text as YAML has it without quotes, in single quotes and in double quotes, also folded."""
+    escaped = stdlib_json.dumps(text, ensure_ascii=False)[1:-1]
+    plain = {text, text.replace("'", "''")}
+    double_quoted = {escaped, "".join(map(_ascii_in_yaml, escaped))}
+    folded = {_FOLDABLE.sub("\\g<0>\n", form) for form in double_quoted}
+    return plain | double_quoted | folded | {form.replace(" ", "\n") for form in plain}
+
+
+def _ascii_in_yaml(character: str) -> str:
+    r"""Return a character as PyYAML escapes it, such as ``\xFC``."""
+    escape = character.encode("ascii", "backslashreplace").decode()
+    return escape[:2] + escape[2:].upper()
+
+
 def _printed(data: bytes) -> Iterator[str]:
     """Yield the forms that a value has in a message, a URL or YAML, and then in a JSON log of that."""
     yield " ".join(map(str, data))  # Go's %v
     yield ", ".join(map(hex, data))  # Go's %#v
     text = data.decode(errors="replace")
-    in_yaml = {text, text.replace("'", "''"), stdlib_json.dumps(text, ensure_ascii=False)[1:-1]}
     quoted = {*_in_json(text), fmt.quote(text)[1:-1], repr(text)[1:-1], repr(data)[2:-1], text.replace("'", "\\'")}
-    quoted |= in_yaml | {form.replace(" ", "\n") for form in in_yaml}
+    quoted |= _in_yaml(text)
     if b"\n" not in data:
         quoted |= {quote_plus(data), *(quote(data, safe=safe) for safe in _SAFE_IN_URLS)}
     for form in quoted:
