@@ -76,7 +76,7 @@ def test_a_value_is_hidden_where_yaml_has_folded_it(start: str, style: str | Non
     assert "tulip9" not in known(value).hide(folded) + known(value).hide(json.dumps(folded))
 
 
-@pytest.mark.parametrize("separator", [" ", "\n"])
+@pytest.mark.parametrize("separator", [" ", "\n", "\n\n", "\n\t"])
 def test_a_value_is_hidden_where_pprint_has_split_it(separator: str) -> None:
     value = f"host=db{separator}{'option=default ' * 12}password=tulip9"
     printed = pprint.pformat({"value": value})  # The models of the Kubernetes client print themselves like this.

@@ -60,9 +60,10 @@ _PLAIN_RUN: Final = re.compile(r'[^\x00-\x1f"\\<>&\u2028\u2029]+')
 """Characters that JSON never escapes."""
 _GAP: Final = re.compile(r"(?>(?:\n|\\++n)(?>[ \t\n]|\\++[nt])*+|\\++)++")
 """Matches what varies between copies of a value. Each quoting adds backslashes, and klog and YAML indent lines."""
-_FOLD: Final = re.compile(f"(?>{_GAP.pattern}| )*+")
+_FOLD: Final = re.compile(f"(?>{_GAP.pattern}| ++)*+")
 """Matches what a copy has for a gap. One form of a value has a gap wherever YAML or pprint can fold a long line."""
-_PPRINT_FOLD: Final = re.compile(f"{_FOLD.pattern}['\"]{_GAP.pattern}['\"]{_FOLD.pattern}")
+_PPRINT_FOLD: Final = re.compile(rf"{_FOLD.pattern}(?>['\"]{_GAP.pattern}['\"](?>\\++t|{_GAP.pattern}| ++)*+)++")
+"""Matches where pprint ends a string and begins another on the next line, also around a blank line or before a tab."""
 _FOLDABLE: Final = re.compile(r" |\\(?:x..|u.{4}|U.{8}|.)")
 """Matches a space or an escape, after which PyYAML can fold a string in double quotes."""
 _PROBED_PARTS: Final = 20
