@@ -41,7 +41,13 @@ def test_the_root_cause_has_words_that_identify_the_error(end: str, cause: str) 
 
 
 @pytest.mark.parametrize(
-    ("text", "cause"), [("12:00 ERROR no login: (hidden 1f)", "no login"), ("ERROR: (hidden 1f)", "")]
+    ("text", "cause"),
+    [
+        ("12:00 ERROR no login: (hidden 1f)", "no login"),
+        ("ERROR: (hidden 1f)", ""),
+        ("E0105 04:00:00.123456       1 main.go:12] no login", "no login"),
+        ("12:00 ERROR the state is ERROR", "the state is ERROR"),
+    ],
 )
 def test_the_root_cause_lacks_the_time_and_the_level(text: str, cause: str) -> None:
     assert root_cause(text) == cause

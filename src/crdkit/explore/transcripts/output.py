@@ -16,6 +16,8 @@ _ERROR_LEVEL: Final = re.compile(
     r'|^E\d{4} |(?:level|severity)"?[=:] ?"?(?:error|50\b)'
 )
 """The level of an error, as in ``ERROR``, ``fail:``, ``[error]``, klog's ``E0115`` or pino's ``"level":50``."""
+_KLOG_HEADER: Final = re.compile(r"^[EF]\d{4} [^\]]*+\] ")
+"""What klog prints before an error: the level, the time, the process and the place in the source."""
 _CONFLICTS: Final = ("the object has been modified", "already exists")
 """How the API server reports the conflicts that every operator retries."""
 _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
@@ -75,7 +77,7 @@ def root_cause(summary: str) -> str:
     Go programs put their own words before an error that they pass on, so the end identifies the error. The level, the
     time before it, and an end that is empty or a secret identify nothing. If nothing else remains, the result is empty.
     """
-    parts = [_ERROR_LEVEL.split(part)[-1].strip() for part in summary.split(": ")]
+    parts = [_ERROR_LEVEL.split(part, maxsplit=1)[-1].strip() for part in _KLOG_HEADER.sub("", summary).split(": ")]
     return next((part for part in reversed(parts) if _WORD.search(PLACEHOLDER.sub("", part))), "")
 
 
