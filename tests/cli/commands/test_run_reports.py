@@ -109,11 +109,13 @@ def test_invalid_image_is_reported_while_the_command_runs() -> None:
 
 def test_killed_server_leaves_a_usable_trace() -> None:
     trace = Path("trace.jsonl")
+    files.save_logs(files.log_directory(trace), {"a.log": b"earlier"})
     with subprocess.Popen([*RUN, f"--trace-file={trace}", "in.yaml", "--", "cat"], stdin=subprocess.PIPE) as process:
         wait_until(lambda: trace.exists() and '"kind":"Secret"' in trace.read_text())
         process.kill()
     (section,) = reading.read(trace)
     assert not section.is_complete
+    assert not files.log_directory(trace).exists()
     assert [change.user for change in section.of_type(reading.ChangeLine) if change.kind == "Secret"] == ["admin"]
     assert "aHVudGVyMi14eXp6eQ" not in trace.read_text()
     assert trace.stat().st_mode & 0o777 == 0o600

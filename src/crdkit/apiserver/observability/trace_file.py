@@ -118,6 +118,7 @@ class TraceFile:
     async def _run(self) -> None:
         try:
             await self._flush()
+            self._trace.has_tried_file.set()
             while not self._closing.is_set():
                 await self._wake.wait()
                 with suppress(TimeoutError):
@@ -130,6 +131,7 @@ class TraceFile:
             self._trace.has_lost_file = True
             await asyncio.to_thread(self._discard)
         finally:
+            self._trace.has_tried_file.set()
             self._trace.listeners.remove(self._on_entry)
             self._pending.clear()
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple, cast
@@ -61,6 +62,8 @@ class Trace:
         self.next_number = 0
         self.closing_lines: Sequence[bytes] = ()
         """The lines, without secrets, that a file of this trace gets before its last one."""
+        self.has_tried_file = asyncio.Event()
+        """Set once the server has begun the file of this trace, or has failed to."""
         self.has_lost_file = False
         """Whether the server has given up writing the file of this trace."""
         self._test_number: int | None = None

@@ -108,10 +108,11 @@ def run(
 
     async def job(simulation: Simulation | None, kind: StandIn | None, server: Server, address: Address) -> int:
         section = LiveSection(server, settings, simulation, str(Path.cwd()), first_number=0)
+        if trace_file:
+            await _remove_earlier_logs(section, trace_file)
         if kind:
             await kind.install(address.kubeconfig)
         if not await _prepare(server, simulation, manifests):
-            _remove_earlier_logs(section, trace_file)
             if simulation and simulation.programs:  # Without programs, the findings above say it all.
                 _explain(section, await section.capture(has_failed=True), trace_file)
             return reporting.EXIT_CANNOT_RUN
@@ -119,7 +120,6 @@ def run(
             if console:
                 _report(serving.introduction(address, settings, console))
             status = await _run_command(command, address.kubeconfig, in_cluster, is_temporary=not flags["data_dir"])
-        _remove_earlier_logs(section, trace_file)
         return await _conclude(section, simulation, trace_file, status)
 
     with serving.configured(flags, kube_version, temporary=True) as settings:
@@ -136,9 +136,10 @@ def _report(message: str) -> None:
     reporting.write(f"crdkit run: {message}", err=True)
 
 
-def _remove_earlier_logs(section: LiveSection, trace_file: Path | None) -> None:
-    """Delete the logs of an earlier trace, unless the server could not replace that."""
-    if trace_file and section.has_file:
+async def _remove_earlier_logs(section: LiveSection, trace_file: Path) -> None:
+    """Delete the logs of an earlier trace once the server has replaced that, and keep them if it cannot."""
+    await section.wait_for_file()
+    if section.has_file:
         files.remove_logs(trace_file)
 
 

@@ -111,6 +111,10 @@ class LiveSection:
         """Whether the server has been able to write its own trace file so far."""
         return not self._trace.has_lost_file
 
+    async def wait_for_file(self) -> None:
+        """Wait until the server has begun its own trace file, or has failed to."""
+        await self._trace.has_tried_file.wait()
+
     def close_file_with(self, capture: Capture) -> None:
         """Add the objects and the logs of a capture to the server's own trace file."""
         self._trace.closing_lines = capture.closing_lines
