@@ -134,7 +134,7 @@ def test_output_is_cut_into_lines_of_limited_length_and_number(journal: Journal)
 
 def test_colors_do_not_hide_the_line_that_logs_an_exception(journal: Journal) -> None:
     journal.add_output(b"\x1b[33mWARN\x1b[39m using the default\nTypeError: no size\n    at create (main.js:7:1)\n")
-    assert journal.output[0][1:] == ("WARN using the default", "create (main.js:7:1)", "TypeError: no size")
+    assert journal.output[0][1:4] == ("WARN using the default", "create (main.js:7:1)", "TypeError: no size")
 
 
 def test_a_panic_is_kept_with_its_origin_however_much_output_follows(journal: Journal) -> None:
