@@ -17,7 +17,7 @@ _ERROR_LEVEL: Final = re.compile(
 )
 """The level of an error, as in ``ERROR``, ``fail:``, ``[error]``, klog's ``E0115`` or pino's ``"level":50``."""
 _KLOG_HEADER: Final = re.compile(r"^[EF]\d{4} [^\]]*+\] ")
-"""What klog prints before an error: the level, the time, the process and the place in the source."""
+"""Matches the header of a klog error: the severity, the time, the thread ID, the file and the line number."""
 _CONFLICTS: Final = ("the object has been modified", "already exists")
 """How the API server reports the conflicts that every operator retries."""
 _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
