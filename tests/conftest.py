@@ -16,6 +16,7 @@ from hypothesis import HealthCheck, settings
 pytest.register_assert_rewrite("tests.support", "scripts")
 
 from scripts.support.etcd import PROGRAM, Etcd, running  # noqa: E402 (its assertions must be rewritten too)
+from tests.support.decoy import Decoy, running_decoy  # noqa: E402
 from tests.support.requirements import Requirement  # noqa: E402
 
 pytest_plugins = ["tests.support.longest_first", "tests.support.skips"]
@@ -77,6 +78,13 @@ def _independent_subprocesses() -> Iterator[None]:
         patch.delenv("SLIPCOVER_ENABLED", raising=False)
         patch.delenv("PYTEST_ADDOPTS", raising=False)
         yield
+
+
+@pytest.fixture
+def decoy() -> Iterator[Decoy]:
+    """Start a server that stands for the user's own cluster."""
+    with running_decoy() as decoy:
+        yield decoy
 
 
 @pytest.fixture(scope="module")

@@ -93,6 +93,7 @@ del kopf.get_default_registry()._activities, kr8s.asyncio.Api._instances, kubern
 
 def test_fixture_works_and_other_clusters_stay_blocked(apiserver, caplog):
     assert "cannot make this version of kopf log in again" in caplog.get_records("setup")[0].message
+    kubernetes.config.load_kube_config()
     assert kubernetes.client.Configuration.get_default_copy().host == apiserver.url
     with pytest.raises(RuntimeError, match="crdkit blocked a connection"):
         socket.create_connection((OTHER.hostname, OTHER.port))

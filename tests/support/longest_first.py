@@ -12,6 +12,7 @@ import pytest
 
 _LONGEST: Final = (
     "tests/docs/test_quick_starts.py",
+    "tests/clients/test_decoy.py",
     "tests/differential/test_version_migration.py",
     "tests/differential/test_version_losses.py",
     "tests/explore/",

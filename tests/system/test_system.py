@@ -36,8 +36,9 @@ def test_only_a_few_modules_check_the_platform():
         "simulation/supervision/isolation.py",
         # The container runtime, which has to start quickly, shares this with the kubelet of every system.
         "simulation/supervision/pinning.py",
-        # This runs as a script, and cannot import crdkit.
+        # These are part of a helper process, which has only the standard library.
         "simulation/supervision/reaper.py",
+        "simulation/supervision/user_clusters.py",
     }
 
 

@@ -10,10 +10,7 @@ from crdkit.testing.connection_guard import configured_clusters
 
 
 @pytest.mark.parametrize("entry", ["{name: a}", "{cluster: null}", "{cluster: {server: 'https://host:PORT'}}"])
-def test_a_malformed_cluster_does_not_hide_later_ones(
-    entry: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_malformed_cluster_does_not_hide_later_ones(entry: str, tmp_path: Path) -> None:
     kubeconfig = tmp_path / "config"
     kubeconfig.write_text(f"clusters:\n- {entry}\n- cluster: {{server: 'https://prod.example.com:6443'}}")
-    monkeypatch.setenv("KUBECONFIG", str(kubeconfig))
-    assert ("prod.example.com", "6443") in configured_clusters()
+    assert ("prod.example.com", "6443") in configured_clusters([kubeconfig])

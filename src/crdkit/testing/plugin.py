@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Final
 import pytest
 
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions, options_of
+from crdkit.testing import plugin_isolation
 
 if TYPE_CHECKING:
     from crdkit.testing.reports import TestTrace  # noqa: F401 (the type of a stash key)
@@ -42,7 +43,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     """Register the options."""
     early = "start the test server before collection, and point all Kubernetes clients at it"
     parser.getgroup("crdkit").addoption("--crdkit-autostart", action="store_true", help=early)
-    parser.addini("crdkit_autostart", early, type="bool")
+    parser.addini("crdkit_autostart", early, type="bool", default=None)
     trace_file = "where to write the trace of the API server, also for the tests that pass"
     parser.getgroup("crdkit").addoption("--crdkit-trace-file", metavar="PATH", help=trace_file)
     parser.addini("crdkit_crds", "manifest files or directories that every `apiserver` test starts with", type="paths")
@@ -53,7 +54,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
-    """With ``crdkit_autostart``, redirect clients before any ``conftest.py`` or test module creates one on import."""
+    """Protect a project that configures crdkit, before any ``conftest.py`` or test module creates a client on import.
+
+    With ``crdkit_autostart``, such a client finds the test server.
+    """
+    if _is_configured(early_config):
+        plugin_isolation.protect(early_config)
     if _has_autostart(early_config):
         _read_options(early_config)
         try:
@@ -61,7 +67,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         except pytest.fail.Exception as error:
             raise pytest.UsageError(error.msg) from None
         redirection = ExitStack()
-        redirection.enter_context(server.redirect_clients())
+        redirection.enter_context(plugin_isolation.redirected(early_config, server))
         early_config.add_cleanup(redirection.close)
 
 
@@ -250,7 +256,7 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, obje
     """Make sure that the teardown code of a fixture that uses `apiserver_session` connects to the test server.
 
     A session- or module-scoped fixture may be torn down after a test that does not use the server. Its Kubernetes
-    clients would otherwise load the user's real kubeconfig.
+    clients would otherwise find no server.
     """
     server = request.config.stash.get(_SERVER, None)
     if server is None or request.scope == "function" or "apiserver_session" not in request.fixturenames:
@@ -260,14 +266,14 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, obje
     try:
         return (yield)
     finally:
-        request.addfinalizer(lambda: redirection.enter_context(server.redirect_clients()))
+        request.addfinalizer(lambda: redirection.enter_context(plugin_isolation.redirected(request.config, server)))
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
+def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> Generator[None]:
     """Stop pointing Kubernetes clients at the test server, once the test's fixtures have been torn down."""
     try:
-        with item.stash.get(_REDIRECTION, ExitStack()):
+        with item.stash.get(_REDIRECTION, ExitStack()), plugin_isolation.completed_teardown(item, nextitem):
             return (yield)
     finally:
         _raise_handler_error(item.config)
@@ -303,7 +309,7 @@ def pytest_runtest_makereport(
 
 def _redirect(item: pytest.Item, server: Server) -> None:
     item.stash[_SERVER] = server
-    item.stash.setdefault(_REDIRECTION, ExitStack()).enter_context(server.redirect_clients())
+    item.stash.setdefault(_REDIRECTION, ExitStack()).enter_context(plugin_isolation.redirected(item.config, server))
     _begin_trace(item, server)
 
 
@@ -352,6 +358,18 @@ def _chosen_trace_file(config: pytest.Config) -> Path | None:
     return configured
 
 
+def _is_configured(config: pytest.Config) -> bool:
+    """Return whether the configuration file or the command line has any of crdkit's options."""
+    if config.known_args_namespace.crdkit_autostart or config.known_args_namespace.crdkit_trace_file:
+        return True
+    settings = ["crdkit_autostart", "crdkit_crds", "crdkit_timeout"]
+    settings += [option.setting for option in options_of(EntryPoint.PYTEST)]
+    try:
+        return any(config.getini(setting) not in (None, "", []) for setting in settings)
+    except (TypeError, ValueError):  # `_read_options` reports the wrong value.
+        return True
+
+
 def _has_autostart(config: pytest.Config) -> bool:
     return bool(config.known_args_namespace.crdkit_autostart or config.getini("crdkit_autostart"))
 
@@ -363,6 +381,7 @@ def _session_server(config: pytest.Config) -> Server:
     if _SERVER not in config.stash:
         from crdkit.testing.server import Server
 
+        plugin_isolation.protect(config)  # Mounts are possible only until the server's thread starts.
         with ExitStack() as cleanup:
             server = cleanup.enter_context(Server(**config.stash[_OPTIONS]))
             if failure := _install(server, config.getini("crdkit_crds")):

@@ -1,108 +1,112 @@
-"""Points Kubernetes clients at a test server, and undoes that afterwards.
+"""Points the Kubernetes clients of this process at a test server, and undoes that afterwards.
 
-Setting ``KUBECONFIG`` is not enough: libraries read it on import, cache clients, or prefer a pod's own credentials.
-Private attributes are used only where a library offers nothing else. If one of them goes, the library keeps
-its own choice of a cluster, and `connection_guard` still blocks the user's clusters.
+Setting ``KUBECONFIG`` is not enough: libraries read it on import, and cache clients and configurations. Private
+attributes are used only where a library offers nothing else. If one of them goes, the library keeps its own choice of
+a cluster, and `protected` still blocks the user's clusters.
 """
 
 from __future__ import annotations
 
-import importlib.util
 import logging
 import os
 import sys
-import tempfile
+import traceback
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import Any, Final
-from unittest.mock import patch
+from typing import TYPE_CHECKING, Any, Final, SupportsIndex
 
-from crdkit.apiserver.run import Address
-from crdkit.simulation.supervision.environment import client_environment
-from crdkit.simulation.supervision.python_site import sitecustomize
-from crdkit.testing import connection_guard
+from crdkit.simulation.supervision.python_site.sitecustomize import OFFICIAL_CLIENTS, ImportHook
+from crdkit.testing.protection import protected
+
+if TYPE_CHECKING:
+    from crdkit.apiserver.run import Address
 
 logger = logging.getLogger(__name__)
 
-_OFFICIAL_CLIENTS: Final = ("kubernetes", "kubernetes.aio", "kubernetes_asyncio")
+_UNCONFIGURED_HOSTS: Final = ("", "http://localhost")  # This depends on the library's version.
+_LOADED_ON_IMPORT: Final[set[Any]] = set()
+"""The ``Configuration`` classes for which a module has loaded a default. It will not do so again for the next test."""
 
 
 @contextmanager
 def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
     """Make ``address`` the default cluster of this process and its subprocesses, and block other clusters."""
-    others = connection_guard.configured_clusters() - {connection_guard.address_of(address.url)}
+    _HOOK.install()
     with ExitStack() as stack:
-        stack.enter_context(connection_guard.block_connections(others))
-        for package in _OFFICIAL_CLIENTS:
+        protection = stack.enter_context(protected())
+        for package in OFFICIAL_CLIENTS:
             _redirect_official_client(stack, package, address, ca_file)
         # kr8s has no public way to clear its cache of clients.
         stack.enter_context(_replace("kr8s.asyncio:Api", "_instances", {}, initial={}))
-        if "KUBERNETES_SERVICE_HOST" in os.environ:
-            _hide_pod_credentials_from_lightkube(stack)
-        _redirect_in_cluster_configuration(stack)
-        cache = Path(stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
-        wanted = client_environment(address.kubeconfig, cache)
-        changed = [name for name in {*os.environ, *wanted} if os.environ.get(name) != wanted.get(name)]
         stack.callback(_refresh_kopf_login)
-        stack.callback(_set_environment, {name: os.environ.get(name) for name in (*changed, "KUBECONFIG")})
-        _set_environment({name: wanted.get(name) for name in changed})
+        stack.enter_context(protection.leading_to(address.url, str(address.kubeconfig)))
         _refresh_kopf_login()
         yield
 
 
-def _set_environment(variables: Mapping[str, str | None]) -> None:
-    for name, value in variables.items():
-        if value is None:
-            os.environ.pop(name, None)
-        else:
-            os.environ[name] = value
+def default_configurations() -> dict[Any, Any]:
+    """Return the default ``Configuration`` of each official client that has loaded one, by its class."""
+    classes = filter(None, (_imported(f"{package}.client:Configuration") for package in OFFICIAL_CLIENTS))
+    defaults = {each: getattr(each, "_default", None) for each in classes}
+    return {each: default for each, default in defaults.items() if default and default.host not in _UNCONFIGURED_HOSTS}
+
+
+def restore_configurations(configurations: Mapping[Any, Any], url: str) -> None:
+    """Make those results of `default_configurations` the defaults again that are for the server at an address."""
+    for configuration_class, configuration in configurations.items():
+        if configuration.host == url:
+            configuration_class.set_default(configuration)
+
+
+class _DefaultLocation(str):
+    """The default kubeconfig of an official client. It follows ``KUBECONFIG``, if a test sets that to choose a user."""
+
+    __slots__ = ()
+
+    def split(self, sep: str | None = None, maxsplit: SupportsIndex = -1) -> list[str]:
+        """Return the paths of the kubeconfigs."""
+        return str(os.environ.get("KUBECONFIG") or self).split(sep, maxsplit)
 
 
 def _redirect_official_client(stack: ExitStack, package: str, address: Address, ca_file: Path) -> None:
-    location = os.environ.get("KUBECONFIG", connection_guard.DEFAULT_KUBECONFIG)
+    location = _DefaultLocation(address.kubeconfig)
+    initial = os.environ.get("KUBECONFIG", "~/.kube/config")
     for module in (f"{package}.config", f"{package}.config.kube_config"):
-        stack.enter_context(_replace(module, "KUBE_CONFIG_DEFAULT_LOCATION", str(address.kubeconfig), initial=location))
-    stack.enter_context(_default_configuration(f"{package}.client:Configuration", address, ca_file))
-    # The public get_default() creates a client if there is none, so it cannot save the present state.
-    stack.enter_context(_replace(f"{package}.client:ApiClient", "_default", None, initial=None))
-
-
-@contextmanager
-def _default_configuration(class_name: str, address: Address, ca_file: Path) -> Iterator[None]:
-    """Set the default ``Configuration`` of an official client that is imported, and restore it afterwards."""
-    previous = None
-    if configuration_class := _imported(class_name):
-        previous = configuration_class.get_default_copy()
+        stack.enter_context(_replace(module, "KUBE_CONFIG_DEFAULT_LOCATION", location, initial=initial))
+    # A program that has loaded no configuration must fail, as it would in a pod.
+    configuration = None
+    configuration_class = _imported(f"{package}.client:Configuration")
+    if configuration_class in _LOADED_ON_IMPORT or configuration_class in default_configurations():
         # The name of the key depends on the library's version.
         keys = dict.fromkeys(("authorization", "BearerToken"), f"Bearer {address.token}")
         configuration = configuration_class(host=address.url, api_key=keys)
         configuration.ssl_ca_cert = str(ca_file)
-        configuration_class.set_default(configuration)
-    try:
-        yield
-    finally:
-        if configuration_class := _imported(class_name):
-            configuration_class.set_default(previous)
+        configuration.proxy = None
+    # The public get_default() creates an object if there is none, so it cannot save the present state.
+    stack.enter_context(_replace(f"{package}.client:Configuration", "_default", configuration, initial=None))
+    stack.enter_context(_replace(f"{package}.client:ApiClient", "_default", None, initial=None))
 
 
-def _redirect_in_cluster_configuration(stack: ExitStack) -> None:
-    """Patch the official clients. One that is imported later stays patched, which matters only for our kubeconfigs."""
-    for module in sitecustomize.MODULES:
-        if loader := _imported(f"{module}:InClusterConfigLoader"):
-            stack.enter_context(patch.object(loader, "__init__", sitecustomize.redirected(loader.__init__)))
-    hook = sitecustomize.ImportHook()
-    sys.meta_path.insert(0, hook)
-    stack.callback(sys.meta_path.remove, hook)
+def _note_loading_on_import(module: Any) -> None:
+    original = module.Configuration.set_default.__func__
+
+    def set_default(cls: Any, default: Any) -> None:
+        if any(frame.f_code.co_filename.startswith("<frozen importlib") for frame, _ in traceback.walk_stack(None)):
+            _LOADED_ON_IMPORT.add(cls)
+        original(cls, default)
+
+    module.Configuration.set_default = classmethod(set_default)
 
 
-def _hide_pod_credentials_from_lightkube(stack: ExitStack) -> None:
-    if importlib.util.find_spec("lightkube") is None:
-        return
-    from lightkube import ConfigError, KubeConfig  # noqa: PLC0415 (needed only inside a pod)
+def _follow_variable(module: Any) -> None:
+    module.KUBE_CONFIG_DEFAULT_LOCATION = _DefaultLocation(module.KUBE_CONFIG_DEFAULT_LOCATION)
 
-    error = ConfigError("crdkit hides the pod's credentials during a test")
-    stack.enter_context(patch.object(KubeConfig, "from_service_account", side_effect=error))
+
+_HOOK: Final = ImportHook(
+    {f"{package}.client.configuration": _note_loading_on_import for package in OFFICIAL_CLIENTS}
+    | {f"{package}.config.kube_config": _follow_variable for package in OFFICIAL_CLIENTS}
+)
 
 
 def _refresh_kopf_login() -> None:
@@ -121,9 +125,7 @@ def _refresh_kopf_login() -> None:
     except AttributeError as error:
         logger.warning("cannot make this version of kopf log in again (%s); try --crdkit-autostart", error)
         return
-    # A pod's credentials are for the wrong cluster.
-    in_pod = "KUBERNETES_SERVICE_HOST" in os.environ
-    handlers[:] = [handler for handler in defaults if in_pod or handler.id != "login_with_service_account"] + custom
+    handlers[:] = defaults + custom
 
 
 @contextmanager

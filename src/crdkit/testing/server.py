@@ -27,6 +27,8 @@ from crdkit.options.declarations import OPTIONS, Options, ServerOptions
 from crdkit.options.syntax import Syntax
 from crdkit.options.values import check_keywords, complete, emulated_release
 from crdkit.simulation.programs.options import resolve_programs
+from crdkit.system import own_files
+from crdkit.testing import discovery_caches, protection
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import DEFAULT_TIMEOUT
 from crdkit.testing.errors import Rejected
@@ -153,6 +155,9 @@ class Server(RecordingClient):
             backend.address.token,
             str(backend.address.kubeconfig),
         )
+        self._saved_kubeconfig = backend.address.kubeconfig.read_bytes()
+        self._forget_apis()  # An earlier server may have had this port.
+        self._cleanup.callback(discovery_caches.remove_discovery_file, self.url)
         self.certificate_authority = certificate.ca_file
         self.faults = Faults(backend, self._matcher)
         self.webhooks = Webhooks(self, self._resolve, backend.webhook_routes, directory / CERTIFICATES)
@@ -200,14 +205,24 @@ class Server(RecordingClient):
         With ``exec``, this first waits until the programs are ready, and raises `NotReady` if they cannot be.
         """
         self._backend.run(self._backend.checkpoint(), timeout=None)
+        self._saved_kubeconfig = Path(self.kubeconfig).read_bytes()
 
     def reset(self) -> None:
         """Undo all changes since the last `checkpoint` or the start, regardless of finalizers and webhooks.
 
-        Watches end, and faults and recorded requests are cleared. The URL and token stay valid. Programs in pods are
-        restarted without their leader election locks. This waits until they are ready, or raises `NotReady`.
+        Watches end, and faults and recorded requests are cleared. The URL and token stay valid. Clients forget the
+        server's APIs, and changes to the file `kubeconfig` are undone. Programs in pods are restarted without their
+        leader election locks. This waits until they are ready, or raises `NotReady`.
         """
+        path = Path(self.kubeconfig)
+        if not path.is_file() or path.read_bytes() != self._saved_kubeconfig:  # as after kubectl config use-context
+            own_files.write(path, self._saved_kubeconfig, own_files.ANY)
         self._backend.run(self._backend.reset(), timeout=None)
+        self._forget_apis()
+
+    def _forget_apis(self) -> None:
+        discovery_caches.forget(self.url)
+        protection.clear_cache()
 
     def kubeconfig_for(self, service_account: str, *, namespace: str = "default") -> str:
         """Write a kubeconfig that authenticates as a ServiceAccount, and return its path.
@@ -235,8 +250,8 @@ class Server(RecordingClient):
     def redirect_clients(self, kubeconfig: str | None = None) -> AbstractContextManager[None]:
         """Return a context manager in which client libraries and subprocesses connect to this server by default.
 
-        They act as the administrator, or with a ``kubeconfig`` from `kubeconfig_for`. Connections from this process
-        to the clusters in your own kubeconfig raise `RuntimeError`. The ``apiserver`` fixture does this for you.
+        They act as the administrator, or with a ``kubeconfig`` from `kubeconfig_for`. Your own clusters are hidden,
+        and connections from this process to them raise `WrongCluster`. The ``apiserver`` fixture does this for you.
         """
         path = Path(kubeconfig or self.kubeconfig)
         token = yaml.read(path.read_bytes()).value["users"][0]["user"]["token"]

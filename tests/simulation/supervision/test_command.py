@@ -12,7 +12,8 @@ import psutil
 import pytest
 
 from crdkit.simulation.supervision.command import Command
-from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
+from crdkit.simulation.supervision.isolation import isolated
+from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
 from tests.support.programs import require_user_namespaces
 from tests.support.simulation.daemons import DAEMON, daemon_pid
 
@@ -75,7 +76,8 @@ def test_service_account_files_are_private_and_hide_nothing_else(tmp_path: Path)
     (tmp_path / "token").write_text("secret")
     existed = Path(SERVICE_ACCOUNT).exists()
     script = f"cat {SERVICE_ACCOUNT}/token > seen; id -u > user; ls -A /var/run/ > entries"
-    with shell(script, service_account=str(tmp_path)) as command:
+    arguments = isolated(tmp_path, ["sh", "-c", script], {}, [Mount(str(tmp_path), SERVICE_ACCOUNT)], inherits=True)
+    with Command(arguments, os.environ) as command:
         assert command.wait() == 0
     assert (Path("seen").read_text(), int(Path("user").read_text())) == ("secret", os.getuid())
     assert set(Path("entries").read_text().split()) >= {path.name for path in Path("/var/run").iterdir()}

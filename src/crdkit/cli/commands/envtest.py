@@ -33,7 +33,8 @@ _OWN_FLAGS: Final = ("--path", "--allow-unused")
     "--path",
     "print_path",
     is_flag=True,
-    help="Print a directory for KUBEBUILDER_ASSETS or KUBE_API_TEST_DIR, and exit.",
+    help="Print a directory for KUBEBUILDER_ASSETS or KUBE_API_TEST_DIR, and exit. Its file env has the variables "
+    "for an IDE.",
 )
 @click.option("--allow-unused", is_flag=True, help="Do not fail if COMMAND never starts an API server.")
 @server_options.separate_options(
@@ -60,9 +61,11 @@ def envtest(
 
     The server options apply to every server that the tests start. The exit status is that of COMMAND, or 1
     if it succeeds without starting crdkit. After a failure, crdkit prints what the servers saw.
+
+    COMMAND does not find your own clusters, unless you set the variable CRDKIT_ALLOW_REAL_CLUSTER to 1.
     """
     reporting.require_unix("envtest")
-    from crdkit.testing.envtest import assets, runner  # noqa: PLC0415 (needs fcntl)
+    from crdkit.testing.envtest import assets, ide, runner  # noqa: PLC0415 (needs fcntl)
 
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
@@ -79,7 +82,9 @@ def envtest(
     stand_ins = assets.Assets(version, arguments)
     try:
         if print_path:
-            click.echo(stand_ins.install(default_cache_directory() / "envtest"))
+            directory = stand_ins.install(default_cache_directory() / "envtest")
+            ide.write_variables(directory)
+            click.echo(directory)
         else:
             report = functools.partial(reporting.write, err=True)
             trace_file = values["trace_file"] and values["trace_file"].absolute()

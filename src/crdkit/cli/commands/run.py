@@ -31,10 +31,13 @@ from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options, usage_
 from crdkit.options.declarations import EntryPoint, Options
 from crdkit.simulation.programs.options import resolve_programs
 from crdkit.simulation.supervision.command import run_in_foreground
-from crdkit.simulation.supervision.environment import client_environment
+from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
+from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
+from crdkit.simulation.supervision.user_clusters import python_site_variables
 from crdkit.system import SYSTEM
 from crdkit.testing.backend import wait_for_programs
+from crdkit.testing.discovery_caches import remove_discovery_file
 from crdkit.testing.errors import NotReady, Rejected
 from crdkit.testing.installation.installer import Installer
 from crdkit.testing.traces import files, summary
@@ -86,6 +89,8 @@ def run(
 ) -> None:
     """Start a temporary API server, apply the manifests in each PATH, and run COMMAND with KUBECONFIG set.
 
+    COMMAND does not find your own clusters, unless you set the variable CRDKIT_ALLOW_REAL_CLUSTER to 1.
+
     When COMMAND ends, the server and every process that COMMAND started are stopped. If it has failed, crdkit prints
     what the server saw.
 
@@ -119,7 +124,7 @@ def run(
         async with console.serve(server, address) if console else nullcontext():
             if console:
                 _report(serving.introduction(address, settings, console))
-            status = await _run_command(command, address.kubeconfig, in_cluster, is_temporary=not flags["data_dir"])
+            status = await _run_command(command, address, in_cluster, is_temporary=not flags["data_dir"])
         return await _conclude(section, simulation, trace_file, status)
 
     with serving.configured(flags, kube_version, temporary=True) as settings:
@@ -252,8 +257,13 @@ def _check(report: Report) -> None:
         raise Rejected(failure(400, "BadRequest", ""))
 
 
-async def _run_command(command: Sequence[str], kubeconfig: Path, in_cluster: bool | None, *, is_temporary: bool) -> int:
-    environment = client_environment(kubeconfig, kubeconfig.with_name("cache"), patch_python=in_cluster is None)
-    account_files, variables = (in_cluster and write_service_account(str(kubeconfig))) or ("", {})
+async def _run_command(command: Sequence[str], address: Address, in_cluster: bool | None, *, is_temporary: bool) -> int:
+    kubeconfig = address.kubeconfig.absolute()
+    environment = os.environ | (python_site_variables() if in_cluster is None else {})
+    if in_cluster and (account := write_service_account(str(kubeconfig))):
+        account_files, variables = account
+        staging = Path(tempfile.mkdtemp(dir=kubeconfig.parent))
+        command = isolated(staging, command, variables, [Mount(account_files, SERVICE_ACCOUNT)], inherits=True)
+    remove_discovery_file(address.url)  # An earlier server may have had this port.
     temporary = kubeconfig.parent if is_temporary else None
-    return await run_in_foreground(command, environment | variables, temporary=temporary, service_account=account_files)
+    return await run_in_foreground(command, environment, temporary=temporary, kubeconfig=str(kubeconfig))

@@ -21,7 +21,6 @@ from crdkit.explore.scenario import ExploreError, Release
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.options.syntax import parse_commands, parse_routes
 from crdkit.simulation.programs.options import resolve_routes
-from crdkit.simulation.supervision.environment import isolated_environment
 from crdkit.simulation.supervision.restartable import RestartableCommand
 from crdkit.testing import Rejected, User
 from crdkit.testing.monitor import MonitoredServer
@@ -59,9 +58,6 @@ class Cluster:
             self.server.checkpoint()
             self.monitor = self.server.monitor()
             self.journal = Journal(self.server, self.monitor, Ignore(setup.ignore))
-            home = Path(self.server.kubeconfig).with_name("home")
-            self.environment = isolated_environment(self.server.kubeconfig, home)
-            """The environment of a command that acts as the administrator."""
             self.close = cleanup.pop_all().close
 
     def delete(

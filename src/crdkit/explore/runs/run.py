@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 import zlib
 from collections.abc import Callable
@@ -16,6 +17,7 @@ from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
 from crdkit.explore.transcripts.transcript import Recording
 from crdkit.simulation.supervision.command import Command
+from crdkit.simulation.supervision.user_clusters import python_site_variables
 
 _STEP_SECONDS: Final = 60.0
 """How long objects may keep changing after a step, unless the recovery timeout is longer."""
@@ -169,7 +171,9 @@ class Run:
     def _run_script(self, script: str) -> None:
         deadline = time.monotonic() + _COMMAND_SECONDS
         with TemporaryFile() as output:
-            with Command(["/bin/sh", "-c", script], self.cluster.environment, output=output) as command:
+            environment = os.environ | python_site_variables()
+            kubeconfig = self.cluster.server.kubeconfig
+            with Command(["/bin/sh", "-c", script], environment, kubeconfig=kubeconfig, output=output) as command:
                 while command.poll() is None and time.monotonic() < deadline:
                     self.poll(_POLL_SECONDS)
             if status := command.wait():

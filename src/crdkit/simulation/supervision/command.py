@@ -4,28 +4,28 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import os
 import signal
 import subprocess
 import sys
-import tempfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Self
 
-from crdkit.simulation.supervision.isolation import isolated
-from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
-
-_REAPER = Path(__file__).with_name("reaper.py")
+from crdkit.simulation.supervision.isolation import helper_command
+from crdkit.simulation.supervision.user_clusters import Cover
 
 
 class Command:
     """Runs a program, which shares crdkit's terminal and open files. Use it as a context manager. POSIX only.
 
     A small process in between, the reaper, stops the program and its descendants when the program exits, when the
-    block ends, or when crdkit dies. In the last case, it also deletes the directory ``temporary``. On Linux, the files
-    in the directory ``service_account`` appear where a pod has them. ``output`` receives standard output and error.
-    A command that ``is_detached`` has no terminal, no input and none of crdkit's other files.
+    block ends, or when crdkit dies. In the last case, it also deletes the directory ``temporary``. ``output`` receives
+    standard output and error. A command that ``is_detached`` has no terminal, no input and no other file of crdkit.
+
+    With ``kubeconfig``, the user's own clusters are hidden, and clients find the server in that file. If it is the
+    empty string, they find none. On Linux, the program can be in the network of the process ``network_of``.
     """
 
     def __init__(
@@ -34,17 +34,15 @@ class Command:
         environment: Mapping[str, str],
         *,
         temporary: Path | None = None,
-        service_account: str = "",
+        kubeconfig: str | None = None,
+        network_of: int | None = None,
         output: IO[Any] | None = None,
         is_detached: bool = False,
     ) -> None:
-        if service_account:
-            directory = Path(tempfile.mkdtemp(dir=Path(service_account).parent))
-            arguments = isolated(directory, arguments, environment, [Mount(service_account, SERVICE_ACCOUNT)])
         reader, writer = os.pipe()
         self._lifeline = os.fdopen(writer, "wb", buffering=0)
         os.set_inheritable(reader, True)
-        reaper = [sys.executable, "-I", "-S", str(_REAPER), str(reader), str(temporary or "")]
+        reaper = helper_command("reaper", json.dumps([reader, str(temporary or ""), kubeconfig, network_of]))
         files: dict[str, Any] = {"close_fds": False}  # make passes its job server in inherited files
         if is_detached:
             files = {"pass_fds": [reader], "stdin": subprocess.DEVNULL, "start_new_session": True}
@@ -95,7 +93,7 @@ class Command:
 
 
 async def run_in_foreground(
-    arguments: Sequence[str], environment: Mapping[str, str], *, temporary: Path | None, service_account: str
+    arguments: Sequence[str], environment: Mapping[str, str], *, temporary: Path | None, kubeconfig: str
 ) -> int:
     """Run a program on any platform, and return its exit status. The arguments are those of `Command`.
 
@@ -104,8 +102,9 @@ async def run_in_foreground(
     if sys.platform == "win32":
         from crdkit.simulation.supervision import windows  # noqa: PLC0415 (Windows only)
 
-        return await windows.run(arguments, environment)
-    with Command(arguments, environment, temporary=temporary, service_account=service_account) as command:
+        with Cover() as cover, cover.leading_to(kubeconfig):
+            return await windows.run(arguments, cover.for_child(environment))
+    with Command(arguments, environment, temporary=temporary, kubeconfig=kubeconfig) as command:
         for number in forwarded_signals():
             asyncio.get_running_loop().add_signal_handler(number, command.forward, number)
         return await asyncio.to_thread(command.wait)

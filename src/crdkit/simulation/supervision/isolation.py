@@ -1,4 +1,4 @@
-"""Starts crdkit's helper processes, and is the one that gives a `Command` additional mounts or another network.
+"""Starts crdkit's helper processes, and is the one that gives a `Command` additional mounts.
 
 A helper runs without site-packages, so its modules import only the standard library and each other.
 """
@@ -29,14 +29,16 @@ def isolated(
     arguments: Sequence[str],
     environment: Mapping[str, str],
     mounts: Sequence[Mount],
-    network_of: int | None = None,
     working_directory: Path = Path(),
+    *,
+    inherits: bool = False,
 ) -> list[str]:
-    """Return a command that runs a program with ``mounts``, and in the network of the process ``network_of``.
+    """Return a command that runs a program with ``mounts``.
 
+    The program has only the variables ``environment``, unless it ``inherits`` those of the command too.
     The command's own files are written to ``directory``. It exits with 2 if the machine lacks user namespaces.
     """
-    request = {"arguments": arguments, "environment": dict(environment), "mounts": mounts, "network_of": network_of}
+    request = {"arguments": arguments, "environment": dict(environment), "mounts": mounts, "inherits": inherits}
     request["working_directory"] = str(working_directory)
     (directory / "program.json").write_text(json.dumps(request), encoding="ascii")
     return helper_command("isolation", str(directory / "program.json"))
@@ -46,30 +48,28 @@ def main(request_file: str) -> int:
     """Become the program in a file from `isolated`. Return an exit status if that fails."""
     request = json.loads(Path(request_file).read_bytes())
     try:
-        if request["network_of"] or request["mounts"]:
-            _isolate(Path(request_file).parent, [Mount(*mount) for mount in request["mounts"]], request["network_of"])
+        if request["mounts"]:
+            _isolate(Path(request_file).parent, [Mount(*mount) for mount in request["mounts"]])
     except (OSError, ValueError) as error:
         sys.stderr.write(f"crdkit: cannot mount the program's files, which needs Linux user namespaces: {error}\n")
         return 2
     for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores these, and the program would inherit that.
         signal.signal(number, signal.SIG_DFL)
+    environment = (dict(os.environ) if request["inherits"] else {}) | request["environment"]
     try:
         os.chdir(request["working_directory"])
-        os.execvpe(request["arguments"][0], request["arguments"], request["environment"])  # noqa: S606
+        os.execvpe(request["arguments"][0], request["arguments"], environment)  # noqa: S606
     except (OSError, ValueError) as error:
         sys.stderr.write(f"crdkit: cannot run {request['arguments'][0]}: {error}\n")
         return 127 if isinstance(error, FileNotFoundError) else 126
 
 
-def _isolate(staging: Path, mounts: Sequence[Mount], network_of: int | None) -> None:
+def _isolate(staging: Path, mounts: Sequence[Mount]) -> None:
     if sys.platform != "linux":
         raise OSError(f"{sys.platform} has no namespaces")
     from crdkit.simulation.supervision.linux import file_tree, namespaces  # noqa: PLC0415 (Linux only)
 
-    if network_of:
-        namespaces.join(network_of)
-    if mounts:
-        namespaces.unshare(namespaces.Namespace.MOUNT)
-        tree = file_tree.FileTree(staging)
-        tree.add_volumes(mounts)
-        tree.enter(Path.cwd())
+    namespaces.unshare(namespaces.Namespace.MOUNT)
+    tree = file_tree.FileTree(staging)
+    tree.add_volumes(mounts)
+    tree.enter(Path.cwd())

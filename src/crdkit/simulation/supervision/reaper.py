@@ -1,12 +1,14 @@
-"""The process between crdkit and a `Command`'s program. It runs as a script, with only the standard library.
+"""The process between crdkit and a `Command`'s program. It is a helper, with only the standard library.
 
 crdkit holds the other end of a pipe. Each byte on it is a signal for the program, 0 asks to stop everything, and
 the end of the pipe means that crdkit has died. On Linux, the reaper adopts orphans, so daemons cannot escape it.
+It also hides the user's clusters, because it outlives the program and can restore the home directory in any case.
 """
 
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import selectors
 import shutil
@@ -17,14 +19,20 @@ import time
 from pathlib import Path
 from typing import Final
 
+from crdkit.simulation.supervision.user_clusters import Cover
+
 assert sys.platform != "win32"
 
 GRACE_SECONDS: Final = 5.0
 _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 
 
-def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
-    """Run the program until it exits or crdkit asks to stop it, and return its exit status."""
+def main(settings: str, *arguments: str) -> int:
+    """Run the program until it exits or crdkit asks to stop it, and return its exit status.
+
+    ``settings`` is a JSON array: the descriptor of the pipe, and three arguments of `Command`.
+    """
+    lifeline, temporary, kubeconfig, network_of = json.loads(settings)
     os.set_inheritable(lifeline, False)
     wakeups, writer = os.pipe()
     os.set_blocking(writer, False)
@@ -32,6 +40,32 @@ def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
     for number in (signal.SIGCHLD, signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
         if number == signal.SIGCHLD or signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, lambda *_: None)  # The program would inherit SIG_IGN.
+    with contextlib.ExitStack() as stack:
+        try:
+            if network_of:  # This comes first, because it is impossible from another user namespace.
+                _join(network_of)
+            if kubeconfig is not None:
+                cover = stack.enter_context(Cover())
+                if kubeconfig:
+                    stack.enter_context(cover.leading_to(kubeconfig))
+        except OSError as error:
+            sys.stderr.write(f"crdkit: cannot keep {arguments[0]} from your own clusters: {error}\n")
+            return 2
+        status, has_crdkit_died = _supervise(list(arguments), lifeline, wakeups)
+    if temporary and has_crdkit_died:
+        _remove(temporary)
+    return status
+
+
+def _join(pid: int) -> None:
+    if sys.platform == "linux":
+        from crdkit.simulation.supervision.linux import namespaces  # noqa: PLC0415 (Linux only)
+
+        namespaces.join(pid)
+
+
+def _supervise(arguments: list[str], lifeline: int, wakeups: int) -> tuple[int, bool]:
+    """Run the program, and stop its descendants. Return its exit status, and whether crdkit has died."""
     _prctl(_PR_SET_CHILD_SUBREAPER, 1)
     # Without adoption, a process group holds the descendants. A program on a terminal must stay in crdkit's group.
     has_group = sys.platform != "linux" and os.getsid(0) == os.getpid()
@@ -44,7 +78,7 @@ def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
         )
     except OSError as error:
         sys.stderr.write(f"crdkit: cannot run {arguments[0]}: {error.strerror}\n")
-        return 127 if isinstance(error, FileNotFoundError) else 126
+        return 127 if isinstance(error, FileNotFoundError) else 126, False
     request, selector = None, selectors.DefaultSelector()  # select() fails for descriptors above 1023.
     for descriptor in (lifeline, wakeups):
         selector.register(descriptor, selectors.EVENT_READ)
@@ -57,10 +91,8 @@ def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
     if has_group:
         with contextlib.suppress(ProcessLookupError, PermissionError):  # The group is empty, or has only zombies.
             os.killpg(program.pid, signal.SIGKILL)
-    if temporary and request == b"":
-        _remove(temporary)
     status = -signal.SIGKILL if program.returncode is None else program.returncode
-    return status if status >= 0 else 128 - status
+    return status if status >= 0 else 128 - status, request == b""
 
 
 def _remove(directory: str) -> None:
@@ -114,7 +146,3 @@ def _descendants() -> set[int]:
     for pid in found:
         found += children.pop(pid, [])
     return set(found)
-
-
-if __name__ == "__main__":
-    sys.exit(main(int(sys.argv[1]), sys.argv[2], sys.argv[3:]))

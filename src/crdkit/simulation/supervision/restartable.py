@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import tempfile
 import threading
 import time
@@ -18,12 +19,12 @@ from typing_extensions import override
 
 from crdkit.simulation.supervision import usage
 from crdkit.simulation.supervision.command import Command
-from crdkit.simulation.supervision.environment import isolated_environment
 from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.network import LOOPBACK, assign_addresses
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.simulation.supervision.runtime import Runtime
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
+from crdkit.simulation.supervision.user_clusters import python_site_variables
 
 _MAX_OUTPUT_BYTES: Final = 1024 * 1024
 
@@ -89,11 +90,12 @@ class RestartableCommand(Restartable):
 
     def __init__(self, kubeconfig: str, *, in_cluster: bool) -> None:
         self._directory = Path(tempfile.mkdtemp(dir=Path(kubeconfig).parent))
-        files, variables = (in_cluster and write_service_account(kubeconfig)) or ("", {})
-        environment = isolated_environment(kubeconfig, self._directory / "home", patch_python=not in_cluster)
+        self._kubeconfig = kubeconfig
+        files, self._pod_variables = (in_cluster and write_service_account(kubeconfig)) or ("", {})
+        environment = os.environ | ({} if in_cluster else python_site_variables())
         temporary = self._directory / "tmp"  # Copies of one program would otherwise overwrite each other's files.
         temporary.mkdir()
-        self._environment = environment | variables | {"TMPDIR": str(temporary)}
+        self._environment = environment | {"TMPDIR": str(temporary), "PYTHONUNBUFFERED": "1"}
         self._log = self._directory / "log"
         self._mounts = [Mount(files, SERVICE_ACCOUNT)] if files else []
         self._network_of: int | None = None
@@ -136,9 +138,16 @@ class RestartableCommand(Restartable):
         arguments = self._arguments
         self._end()
         if self._mounts:
-            arguments = isolated(self._directory, arguments, self._environment, self._mounts, self._network_of)
+            arguments = isolated(self._directory, arguments, self._pod_variables, self._mounts, inherits=True)
         with self._log.open("ab", buffering=0) as log:
-            self._command = Command(arguments, self._environment, temporary=self._directory.parent, output=log)
+            self._command = Command(
+                arguments,
+                self._environment,
+                temporary=self._directory.parent,
+                kubeconfig=self._kubeconfig,
+                network_of=self._network_of,
+                output=log,
+            )
 
     @override
     def exit_status(self) -> int | None:

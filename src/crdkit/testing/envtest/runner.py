@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final, TextIO
 
 from crdkit.simulation.supervision.command import Command, forwarded_signals
+from crdkit.simulation.supervision.user_clusters import python_site_variables
 from crdkit.testing.envtest import advice, parts
 from crdkit.testing.envtest.assets import Assets, environment
 from crdkit.testing.envtest.project import find_project
@@ -43,6 +44,7 @@ def run(
     If signal N killed the command, the status is 128 + N. A command that never starts the API server fails, unless
     ``allow_unused`` is set, and so does one that downloads a real server. ``report`` is called with each message
     for the user. The traces of all servers are joined in ``trace_file``, or after a failure in the cache directory.
+    The user's own clusters are hidden from the command.
     """
     with tempfile.TemporaryDirectory(prefix="crdkit-envtest-") as temporary, contextlib.ExitStack() as stack:
         directory = Path(temporary)
@@ -50,7 +52,8 @@ def run(
         log = _RunLog(stack.enter_context((directory / "log").open("w+", encoding="utf-8", errors="replace")), report)
         # Go's test cache misses the variables that TestMain reads, and would replay results from another server.
         variables = os.environ | environment(directory) | {"GOFLAGS": f"-count=1 {_go_flags()}".strip()}
-        child = stack.enter_context(Command(command, variables, temporary=directory))
+        variables |= python_site_variables()
+        child = stack.enter_context(Command(command, variables, temporary=directory, kubeconfig=""))
         for number in forwarded_signals():
             stack.callback(signal.signal, number, signal.signal(number, child.forward))
         log.relay_until(lambda: child.poll() is not None)

@@ -28,10 +28,10 @@ from crdkit.simulation.programs.sandboxes.variables import PROBES, with_machine_
 from crdkit.simulation.programs.sandboxes.volumes import inside
 from crdkit.simulation.services import selects_pod
 from crdkit.simulation.supervision.command import Command
-from crdkit.simulation.supervision.environment import PYTHON_SITE
 from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.network import LOOPBACK, Streams
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
+from crdkit.simulation.supervision.user_clusters import PYTHON_SITE, TEST_KUBECONFIG_VARIABLE
 
 _LEADER_ELECTION: Final = re.compile(r"--?(leader-elect|enable-leader-election)(=true)?")
 _ABSOLUTE_PATH: Final = re.compile(r"(?:(?<=file://)|(?<![\w./*-]))/(?!/)[\w./@+~-]*+")
@@ -126,7 +126,7 @@ class SharedSandbox(Sandbox):
         variables["PYTHONPATH"] = os.pathsep.join(filter(None, [PYTHON_SITE, variables.get("PYTHONPATH")]))
         # A path from the manifest could lead to the user's own files and clusters.
         variables["HOME"] = str(_new_directory(invocation.directory / "home"))
-        variables["KUBECONFIG"] = str(self._write_kubeconfig(invocation))
+        variables["KUBECONFIG"] = variables[TEST_KUBECONFIG_VARIABLE] = str(self._write_kubeconfig(invocation))
         variables["TMPDIR"] = str(self._link_temporary_volumes(invocation))
         program = invocation.program
         working_directory = Path.cwd()

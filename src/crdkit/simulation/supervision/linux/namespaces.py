@@ -129,6 +129,13 @@ def limit_bounding_set(capabilities: Collection[int]) -> None:
             raise
 
 
+def has_capability(number: int) -> bool:
+    """Return whether this process has the capability with a number. See capget(2)."""
+    sets = (ctypes.c_uint32 * 6)()
+    _check(_LIBC.capget((ctypes.c_uint32 * 2)(_CAPABILITY_VERSION, 0), sets))
+    return bool((sets[3] << 32 | sets[0]) >> number & 1)
+
+
 def set_capabilities(capabilities: Collection[int]) -> None:
     """Give up all capabilities of this process except those with some numbers. See capset(2)."""
     header = (ctypes.c_uint32 * 2)(_CAPABILITY_VERSION, 0)
@@ -179,7 +186,12 @@ def change_root(point: Path) -> None:
     """Make a mount the root of this mount namespace, and remove all mounts outside it. See pivot_root(2)."""
     os.chdir(point)
     _check(_LIBC.pivot_root(b".", b"."), point)
-    _check(_LIBC.umount2(b".", _MNT_DETACH), point)
+    unmount(Path())
+
+
+def unmount(point: Path) -> None:
+    """Remove the topmost mount at a path, even if it is in use."""
+    _check(_LIBC.umount2(os.fsencode(point), _MNT_DETACH), point)
 
 
 def change_mount(point: Path, flags: MountFlag, source: Path = Path("none")) -> None:

@@ -1,0 +1,278 @@
+"""Hides the user's own clusters from a process and its descendants, for run, envtest, explore and pytest alike.
+
+A client finds a cluster through variables, through ``~/.kube/config``, or through the files of the pod that it runs
+in. `Cover` changes the variables, and mounts something else over the files. Where it cannot mount, it gives the process
+another ``HOME``. Helper processes import this module, so it needs only the standard library.
+"""
+
+from __future__ import annotations
+
+# ruff: noqa: PLC0415 (each system has other means, and most runs need only one)
+import io
+import json
+import os
+import shutil
+import sys
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Final, Self
+
+from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
+
+if TYPE_CHECKING:
+    from crdkit.simulation.supervision.linked_home import LinkedHome
+
+ALLOW_VARIABLE: Final = "CRDKIT_ALLOW_REAL_CLUSTER"
+TEST_KUBECONFIG_VARIABLE: Final = "CRDKIT_KUBECONFIG"
+"""It repeats ``KUBECONFIG`` if crdkit has set that, so that an inner crdkit knows a test server from a real cluster."""
+PYTHON_SITE: Final = str(Path(__file__).with_name("python_site"))
+"""The directory that makes Python's clients use ``KUBECONFIG`` and not a pod's files, if it is on ``PYTHONPATH``."""
+DEAD_END: Final = f"https://127.0.0.1:1/crdkit-hides-your-cluster/unless/{ALLOW_VARIABLE}=1"
+"""The server that clients find while there is no test server. They print the path when they fail to connect.
+
+With an empty kubeconfig, kubectl would try localhost:8080, and client-go the pod's ServiceAccount.
+"""
+
+_OVERRIDING_VARIABLES: Final = (
+    # client-go, and all clients in a pod
+    "KUBERNETES_MASTER", "KUBERNETES_SERVICE_", "KUBERNETES_PORT",
+    # Helm
+    "HELM_KUBE", "HELM_NAMESPACE",
+    # fabric8
+    "KUBERNETES_AUTH_", "KUBERNETES_CERTS_", "KUBERNETES_IMPERSONATE_", "KUBERNETES_KEYSTORE_",
+    "KUBERNETES_TRUSTSTORE_",
+    # kube-rs
+    "KUBE_RS_DEBUG_",
+    # Ansible's kubernetes.core, and Terraform's providers
+    "K8S_AUTH_", "KUBE_CONFIG_PATH", "KUBE_CTX", "KUBE_HOST", "KUBE_TOKEN",
+)  # fmt: skip
+"""Prefixes of the variables that name a cluster or a user, and take precedence over ``KUBECONFIG``."""
+_MACHINE_KUBECONFIGS: Final = ("/etc/rancher/k3s/k3s.yaml",)  # k3s' kubectl reads this by default.
+_PROXY_VARIABLES: Final = ("http_proxy", "https_proxy", "all_proxy")
+_MARKER: Final = ".crdkit"
+"""The file by which a substitute for ``~/.kube`` is recognized."""
+
+
+class Cover:
+    """While this context manager is active, no default way to find a cluster leads to one of the user's.
+
+    It changes this process, and so all that it starts. Clients find the server of `leading_to`, or else that of an
+    outer crdkit. Without either, a user who has a cluster finds `DEAD_END`, and another user finds none, as before.
+    """
+
+    def __init__(self) -> None:
+        self._original = dict(os.environ)
+        self.is_hiding = os.environ.get(ALLOW_VARIABLE) != "1"
+        """False if the user has asked for a real cluster. Then only `leading_to` has an effect, on the variables."""
+        kubeconfig = os.environ.get("KUBECONFIG")
+        self.outer_kubeconfig = kubeconfig if kubeconfig == os.environ.get(TEST_KUBECONFIG_VARIABLE) else None
+        self.kubeconfigs = _user_kubeconfigs("" if self.outer_kubeconfig else kubeconfig or "")
+        self._is_in_pod = not self.outer_kubeconfig and os.path.lexists(SERVICE_ACCOUNT)
+        self._variables: dict[str, str] = {}
+        """What this object has set in the environment."""
+        self._is_home_covered = False
+        self._linked_home: LinkedHome | None = None
+        self._cleanup = ExitStack()
+
+    def __enter__(self) -> Self:
+        with self._cleanup:
+            self._directory = Path(tempfile.mkdtemp(prefix="crdkit-kube-"))
+            self._cleanup.callback(shutil.rmtree, self._directory, ignore_errors=True)
+            self._kubeconfig = write_kube_directory(self._directory / "kube")
+            if self.is_hiding:
+                self._hide()
+            self._cleanup = self._cleanup.pop_all()
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self._cleanup.close()
+
+    @property
+    def cache_directory(self) -> Path:
+        """The directory in which kubectl and Helm keep the discovery of the test server."""
+        return self._kubeconfig.with_name("cache")
+
+    @contextmanager
+    def leading_to(self, kubeconfig: str) -> Iterator[None]:
+        """Make the cluster and the user of a kubeconfig the default of all clients, during a ``with`` block."""
+        with ExitStack() as stack:
+            variables = {"KUBECONFIG": kubeconfig, TEST_KUBECONFIG_VARIABLE: kubeconfig}
+            variables |= {"KUBECACHEDIR": str(self.cache_directory), **_direct_to_loopback()}
+            if self.is_hiding:
+                stack.callback(_overwrite, self._kubeconfig, _read(self._kubeconfig))
+                _overwrite(self._kubeconfig, _read(kubeconfig))
+                variables |= self._home_variables(stack)
+            stack.enter_context(self._setting(variables))
+            yield
+
+    def for_child(self, environment: Mapping[str, str]) -> dict[str, str]:
+        """Return the environment for a child, given one that was copied earlier or has only a few variables.
+
+        What the caller has chosen stays, such as another ``KUBECONFIG``, or a ``HOME`` with a kubeconfig of its own.
+        """
+        if not self._variables:
+            return dict(environment)
+        copied = {name for name, value in environment.items() if value == self._original.get(name)}
+        if not set(self.kubeconfigs).isdisjoint(map(Path, environment.get("KUBECONFIG", "").split(os.pathsep))):
+            copied.add("KUBECONFIG")
+        result = {name: value for name, value in environment.items() if not (name in copied and is_overriding(name))}
+        has_own_home = environment.get("HOME") not in (None, self._original.get("HOME"), self._variables.get("HOME"))
+        missing = set() if has_own_home else {name for name in self._variables if not environment.get(name)}
+        return result | {name: value for name, value in self._variables.items() if name in copied | missing}
+
+    def _hide(self) -> None:
+        variables = _direct_to_loopback()
+        if self.outer_kubeconfig:
+            _overwrite(self._kubeconfig, _read(self.outer_kubeconfig))
+        if self.kubeconfigs or self._is_in_pod:
+            self._is_home_covered = self._mount()
+            kubeconfig = self.outer_kubeconfig or str(self._kubeconfig)
+            variables |= {"KUBECONFIG": kubeconfig, TEST_KUBECONFIG_VARIABLE: kubeconfig}
+            variables |= self._home_variables(self._cleanup)
+        elif self.outer_kubeconfig:
+            return  # The variables of --in-cluster are the outer server's.
+        self._cleanup.enter_context(self._setting(variables))
+
+    def _mount(self) -> bool:
+        """Mount over the files that lead to a cluster, if that is possible. Return whether ``~/.kube`` is covered."""
+        if sys.platform != "linux":
+            return False
+        from crdkit.simulation.supervision.linux import private_mounts
+
+        directories = [home / ".kube" for home in _homes() if os.path.isdir(home / ".kube")]  # noqa: PTH112 (it may be out of reach)
+        sources = {path: self._kubeconfig for path in self.kubeconfigs if path.parent not in directories}
+        sources |= dict.fromkeys(directories, self._kubeconfig.parent)
+        if self._is_in_pod:  # Some clients take even an empty directory of this name for a pod's.
+            sources[Path(SERVICE_ACCOUNT).parent] = Path(tempfile.mkdtemp(dir=self._directory))
+        is_mounted = self._cleanup.enter_context(private_mounts.mounted(sources, self._directory))
+        return is_mounted and any(home / ".kube" in directories for home in _homes()[:1])
+
+    def _home_variables(self, stack: ExitStack) -> dict[str, str]:
+        """Return the variables for another home directory, unless a mount serves, or a test has set one itself."""
+        if sys.platform == "win32" or self._is_home_covered or os.environ.get("HOME") != self._original.get("HOME"):
+            return {}
+        from crdkit.simulation.supervision import linked_home
+
+        if self._linked_home is None:
+            home = next(iter(_homes()), None)
+            reserved = linked_home.reserved(home, self._kubeconfig.parent, fallback=self._directory / "home")
+            self._linked_home = self._cleanup.enter_context(reserved)
+        else:
+            self._linked_home.synchronize()
+        stack.callback(self._linked_home.synchronize)
+        return self._linked_home.variables
+
+    @contextmanager
+    def _setting(self, variables: Mapping[str, str]) -> Iterator[None]:
+        """Set some variables during a ``with`` block, and remove those that would take precedence."""
+        outer_variables = self._variables
+        self._variables = {**outer_variables, **variables}
+        try:
+            with changed_environment({**dict.fromkeys(filter(is_overriding, os.environ)), **variables}):
+                yield
+        finally:
+            self._variables = outer_variables
+
+
+def is_overriding(variable: str) -> bool:
+    """Return whether some client prefers a variable to ``KUBECONFIG``."""
+    return variable.startswith(_OVERRIDING_VARIABLES)
+
+
+def write_kube_directory(directory: Path) -> Path:
+    """Make a directory a substitute for ``~/.kube``, and return the path of its kubeconfig, which has `DEAD_END`."""
+    config = {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "clusters": [{"name": "hidden", "cluster": {"server": DEAD_END}}],
+        "users": [{"name": "hidden", "user": {"token": "none"}}],  # kubectl would otherwise ask for a password.
+        "contexts": [{"name": "hidden", "context": {"cluster": "hidden", "user": "hidden"}}],
+        "current-context": "hidden",
+    }
+    directory.mkdir(parents=True, exist_ok=True)
+    _overwrite(directory / _MARKER, b"")
+    _overwrite(directory / "config", json.dumps(config).encode())
+    return directory / "config"
+
+
+def python_site_variables() -> dict[str, str]:
+    """Return a ``PYTHONPATH`` that has `PYTHON_SITE`."""
+    entries = os.environ["PYTHONPATH"].split(os.pathsep) if os.environ.get("PYTHONPATH") else []
+    return {"PYTHONPATH": os.pathsep.join(entries if PYTHON_SITE in entries else [PYTHON_SITE, *entries])}
+
+
+def proxies() -> list[str]:
+    """Return the URLs of the proxies that the environment names."""
+    names = (*_PROXY_VARIABLES, *map(str.upper, _PROXY_VARIABLES))
+    return [url for name in names if (url := os.environ.get(name))]
+
+
+@contextmanager
+def changed_environment(variables: Mapping[str, str | None]) -> Iterator[None]:
+    """Set or, with None, remove some variables of this process during a ``with`` block."""
+    previous = {name: os.environ.get(name) for name in variables}
+    _set_environment(variables)
+    try:
+        yield
+    finally:
+        _set_environment(previous)
+
+
+def _set_environment(variables: Mapping[str, str | None]) -> None:
+    for name, value in variables.items():
+        if value is None:
+            os.environ.pop(name, None)
+        else:
+            os.environ[name] = value
+
+
+def _direct_to_loopback() -> dict[str, str]:
+    """Return the variables that keep requests to loopback from a proxy. Go's clients do that by themselves."""
+    if not proxies():
+        return {}
+    variables = {}
+    for name, other in (("no_proxy", "NO_PROXY"), ("NO_PROXY", "no_proxy")):
+        hosts = [host for host in (os.environ.get(name) or os.environ.get(other, "")).split(",") if host]
+        if hosts != ["*"]:
+            variables[name] = ",".join(dict.fromkeys([*hosts, "localhost", "127.0.0.1", "::1"]))
+    return variables
+
+
+def _homes() -> list[Path]:
+    """Return ``HOME``, and the directory in the user's passwd entry, which many clients use without that variable."""
+    homes = [os.environ.get("HOME")]
+    if sys.platform == "win32":
+        homes.append(os.environ.get("USERPROFILE"))
+    else:
+        import pwd
+
+        with suppress(KeyError):  # A container's user may have no entry.
+            homes.append(pwd.getpwuid(os.getuid()).pw_dir)
+    return list(dict.fromkeys(Path(home).absolute() for home in homes if home))
+
+
+def _user_kubeconfigs(search_path: str) -> list[Path]:
+    """Return the existing kubeconfigs that clients read by default, given the value of ``KUBECONFIG``."""
+    paths = [os.path.expanduser(entry) for entry in search_path.split(os.pathsep) if entry]  # noqa: PTH111 (it never fails)
+    paths += [f"{home}/.kube/config" for home in _homes() if not os.path.lexists(home / ".kube" / _MARKER)]
+    existing = filter(os.path.isfile, [*paths, *_MACHINE_KUBECONFIGS])
+    return list(dict.fromkeys(Path(path).absolute() for path in existing))
+
+
+def _read(path: str | Path) -> bytes:
+    """Return the content of a file that a test may have deleted. A test's mock of ``open()`` has no effect here."""
+    try:
+        with io.FileIO(path) as file:
+            return file.readall()
+    except FileNotFoundError:
+        return b""
+
+
+def _overwrite(path: Path, content: bytes) -> None:
+    """Write a private file in place, because a mount shows a file and not a name."""
+    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | getattr(os, "O_BINARY", 0), 0o600)
+    with io.FileIO(descriptor, "w") as file:
+        file.write(content)
+        file.truncate()

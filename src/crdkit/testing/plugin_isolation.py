@@ -1,0 +1,124 @@
+"""The part of the pytest plugin that keeps tests from the user's clusters, and from what earlier tests have left."""
+
+from __future__ import annotations
+
+# ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
+import atexit
+import os
+import sys
+from collections.abc import Generator
+from contextlib import ExitStack, contextmanager
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final
+
+import pytest
+
+if TYPE_CHECKING:
+    from crdkit.testing.server import Server
+
+_IS_PROTECTED: Final = pytest.StashKey[bool]()
+_CONFIGURATIONS: Final = pytest.StashKey[dict[object, dict[Any, Any]]]()
+"""For each fixture that outlasts a test, the default configurations of the official clients that it has loaded."""
+_UNFINISHED: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", Any]]()
+"""The fixtures that are set up, each with its request."""
+
+
+def protect(config: pytest.Config) -> None:
+    """Hide the user's own clusters from now on. Raises `pytest.UsageError`."""
+    if _IS_PROTECTED in config.stash:
+        return
+    from crdkit.testing.protection import protected
+
+    stack = ExitStack()
+    try:
+        stack.enter_context(protected())
+    except OSError as error:
+        raise pytest.UsageError(f"crdkit cannot hide your own clusters from the tests: {error}") from error
+    config.stash[_IS_PROTECTED] = True
+    if "PYTEST_XDIST_WORKER" in os.environ or not {"pytest", "py.test"}.isdisjoint(Path(sys.argv[0]).parts[-2:]):
+        # A suite's threads and exit handlers outlast the session. A caller of pytest.main() gets its cluster back.
+        atexit.register(_close_in, os.getpid(), stack)
+    else:
+        config.add_cleanup(stack.close)
+
+
+def _close_in(pid: int, stack: ExitStack) -> None:
+    if os.getpid() == pid:  # A forked child may run the exit handlers too.
+        stack.close()
+
+
+@contextmanager
+def redirected(config: pytest.Config, server: Server) -> Generator[None]:
+    """Point clients at a server during a ``with`` block, as the user that a fixture of a wider scope has chosen."""
+    from crdkit.testing.redirect import restore_configurations
+
+    protect(config)
+    with server.redirect_clients():
+        for configurations in config.stash.get(_CONFIGURATIONS, {}).values():
+            restore_configurations(configurations, server.url)
+        yield
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Protect a project that has no settings for crdkit as soon as a test shows that it uses the server."""
+    if "apiserver_session" in getattr(item, "fixturenames", ()):
+        protect(item.config)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_fixture_setup(
+    fixturedef: pytest.FixtureDef[Any], request: pytest.FixtureRequest
+) -> Generator[None, object, object]:
+    """Keep track of a fixture, and of the configuration that it loads if it outlasts the test."""
+    stash = request.config.stash
+    if _IS_PROTECTED not in stash:
+        return (yield)
+    unfinished = stash.setdefault(_UNFINISHED, {})
+    unfinished[fixturedef] = request
+    request.addfinalizer(partial(unfinished.pop, fixturedef, None))
+    if request.scope == "function":
+        return (yield)
+    from crdkit.testing.redirect import default_configurations
+
+    before = default_configurations()
+    loaded = stash.setdefault(_CONFIGURATIONS, {})
+    request.addfinalizer(partial(loaded.pop, fixturedef, None))
+    try:
+        return (yield)
+    finally:
+        if new := {key: value for key, value in default_configurations().items() if value is not before.get(key)}:
+            loaded[fixturedef] = new
+
+
+@contextmanager
+def completed_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> Generator[None]:
+    """Tear down the remaining fixtures if pytest gives up in a ``with`` block.
+
+    It does so after a `BaseException` such as `asyncio.CancelledError`. The next test would then get the same values,
+    and so a server that has not been reset.
+    """
+    try:
+        yield
+    except BaseException as error:
+        if not isinstance(error, Exception | KeyboardInterrupt) and _UNFINISHED in item.config.stash:
+            _finish_fixtures(item, nextitem, error)
+        raise
+
+
+def _finish_fixtures(item: pytest.Item, nextitem: pytest.Item | None, error: BaseException) -> None:
+    remaining = nextitem.listchain() if nextitem else []
+    steps = [
+        partial(fixture.finish, request)
+        for fixture, request in reversed(item.config.stash[_UNFINISHED].items())
+        if request.node not in remaining
+    ]
+    runner: Any = item.config.pluginmanager.get_plugin("runner")
+    steps.append(partial(runner.pytest_runtest_teardown, item, nextitem))  # This leaves the test's class and module.
+    for step in steps:
+        try:
+            step()
+        except KeyboardInterrupt:
+            raise
+        except BaseException as other:  # noqa: BLE001 (reported with the first error)
+            error.add_note(f"Another teardown failed too: {other!r}")

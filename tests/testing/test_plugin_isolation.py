@@ -1,0 +1,263 @@
+"""A pytest suite is kept from the user's clusters, and each test from what the one before it has left."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.decoy import Decoy, Machine, Rights
+from tests.support.programs import needs_kubectl
+from tests.support.pytest_process import run_pytest
+
+pytestmark = pytest.mark.slow
+
+for package in ("kr8s", "kubernetes"):
+    pytest.importorskip(package, reason=f"needs {package}: pip install {package}")
+
+PYTEST = "pytest -q -p no:cacheprovider -p no:asyncio"
+FROM_IMPORT = """
+import os, socket, subprocess, urllib.parse
+import pytest
+from kubernetes import client, config
+from crdkit.testing import WrongCluster
+
+config.load_kube_config()
+API = client.CoreV1Api()
+try:
+    API.list_namespace()  # This leaves a connection open.
+except (client.ApiException, WrongCluster):
+    pass
+COPIED = dict(os.environ)
+
+def test_open_connection(apiserver):
+    with pytest.raises(WrongCluster, match="CRDKIT_ALLOW_REAL_CLUSTER"):
+        API.list_node()
+
+@pytest.mark.parametrize("names", [list(COPIED), ["PATH", "HOME"], ["PATH"]], ids=["copied", "small", "empty"])
+def test_child(apiserver, names):
+    subprocess.run("kubectl create configmap a".split(), env={name: COPIED[name] for name in names}, check=True)
+    apiserver.get("ConfigMap", "a")
+
+def test_by_name(apiserver):
+    config.load_kube_config("~/.kube/config")
+    client.CoreV1Api().list_node()
+
+def test_without_the_fixture():
+    assert subprocess.run("kubectl get nodes".split(), env=COPIED).returncode == 1
+    config.load_kube_config()
+    with pytest.raises(WrongCluster):
+        client.CoreV1Api().list_node()
+"""
+USES_CLUSTER = """
+import atexit, json, pathlib, urllib.error, urllib.request
+
+def visit():
+    config = json.loads(pathlib.Path("~/.kube/config").expanduser().read_text())
+    try:
+        urllib.request.urlopen(config["clusters"][0]["cluster"]["server"])
+    except (urllib.error.URLError, RuntimeError):
+        pass
+
+visit()
+atexit.register(visit)
+
+def test_it():
+    visit()
+"""
+IDENTITIES = """
+import os, subprocess
+import pytest
+from kubernetes import client, config
+
+def user():
+    return client.AuthenticationV1Api().create_self_subject_review({}).status.user_info.username
+
+ACCOUNT = "system:serviceaccount:default:default"
+
+def test_in_cluster_keeps_a_loaded_account(apiserver):
+    config.load_kube_config(apiserver.kubeconfig_for("default"))
+    config.load_incluster_config()
+    assert user() == ACCOUNT
+
+def test_in_cluster_keeps_a_redirected_account(apiserver):
+    with apiserver.redirect_clients(apiserver.kubeconfig_for("default")):
+        config.load_kube_config(apiserver.kubeconfig)
+        config.load_incluster_config()
+        assert user() == ACCOUNT
+
+def test_the_variable_chooses_an_account(apiserver, monkeypatch):
+    monkeypatch.setenv("KUBECONFIG", apiserver.kubeconfig_for("default"))
+    config.load_kube_config()
+    assert user() == ACCOUNT
+
+def test_nothing_is_loaded(apiserver):
+    assert client.Configuration.get_default_copy().host != apiserver.url
+
+class TestWiderFixture:
+    @pytest.fixture(scope="class", autouse=True)
+    @staticmethod
+    def account(apiserver_session):
+        config.load_kube_config(apiserver_session.kubeconfig_for("default"))
+        yield
+        assert user() == ACCOUNT
+
+    @pytest.mark.parametrize("number", [1, 2])
+    def test_its_account_lasts(self, apiserver, number):
+        assert user() == ACCOUNT
+
+def test_and_ends_with_it(apiserver):
+    assert client.Configuration.get_default_copy().host != apiserver.url
+
+@pytest.mark.parametrize("number", [1, 2])
+def test_a_change_of_the_kubeconfig_is_undone(apiserver, number):
+    config.load_kube_config()
+    assert user() == "admin"
+    os.replace(apiserver.kubeconfig_for("default"), apiserver.kubeconfig)
+
+@pytest.mark.parametrize("number", [1, 2])
+def test_a_module_that_loads_on_import(apiserver, number):
+    import loads_on_import
+    assert user() == "admin"
+"""
+CACHES = """
+import subprocess
+import kr8s, pytest
+from kubernetes import config, dynamic
+
+def crd(plural):
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+    spec = {"group": "example.com", "scope": "Cluster", "names": {"kind": "Lamp", "plural": plural}, "versions": [version]}
+    return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+            "metadata": {"name": f"{plural}.example.com"}, "spec": spec}
+
+@pytest.fixture(scope="session")
+def lasting(apiserver_session):
+    return dynamic.DynamicClient(config.new_client_from_config()), kr8s.api()
+
+@pytest.mark.parametrize("plurals", [["lamps"], ["lights", "lanterns"]])
+def test_it(apiserver, lasting, plurals):
+    for plural in plurals:
+        apiserver.apply(crd(plural))
+        for client in (dynamic.DynamicClient(config.new_client_from_config()), lasting[0]):
+            assert client.resources.get(api_version="example.com/v1", kind="Lamp").name == plural
+        assert [each["name"] for each in lasting[1].api_resources() if each["kind"] == "Lamp"] == [plural]
+        subprocess.run(["kubectl", "get", "lamp"], check=True)
+        apiserver.reset()
+"""
+CANCELLED = """
+import asyncio, pytest
+
+@pytest.fixture
+def names(apiserver):
+    return [each["metadata"]["name"] for each in apiserver.list("Secret")]
+
+@pytest.fixture
+def operator(apiserver):
+    yield
+    raise asyncio.CancelledError
+
+@pytest.mark.parametrize("number", [1, 2])
+def test_it(apiserver, names, operator, number):
+    assert names == apiserver.list("Secret") == []
+    names.append(apiserver.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}}))
+"""
+PROXIED = """
+import http.client, os, pytest
+from kubernetes import client, config
+from crdkit.testing import WrongCluster
+
+def test_the_test_server_is_not_proxied(apiserver):
+    config.load_kube_config()
+    client.CoreV1Api().list_namespace()
+
+def test_no_tunnel_leads_to_the_real_cluster(apiserver):
+    connection = http.client.HTTPSConnection(os.environ["HTTPS_PROXY"].removeprefix("http://"))
+    connection.set_tunnel("real.invalid", 6443)
+    with pytest.raises(WrongCluster):
+        connection.request("GET", "/api")
+"""
+
+
+@needs_kubectl
+@pytest.mark.parametrize("rights", Rights)
+@pytest.mark.parametrize("options", ["", "-o crdkit_timeout=5", "-o crdkit_timeout=5 -n 1"])
+def test_nothing_from_import_time_leads_to_the_real_cluster(options: str, rights: Rights, decoy: Decoy, tmp_path: Path):
+    machine = Machine(tmp_path, decoy, rights)
+    machine.add_variables()
+    (machine.project / "test_it.py").write_text(FROM_IMPORT)
+    process = machine.run(f"{PYTEST} {options}")
+    assert process.returncode == 0, process.stdout
+    # Without settings, nothing shows before the import that the project uses crdkit.
+    assert [visit.split()[1] for visit in decoy.visits] == ([] if options else [b"/api/v1/namespaces"])
+
+
+@pytest.mark.parametrize(
+    ("options", "variables", "visits"),
+    [("", {}, 3), ("-o crdkit_simulate=false", {}, 0), ("-o crdkit_timeout=5", {"CRDKIT_ALLOW_REAL_CLUSTER": "1"}, 3)],
+    ids=["other project", "configured", "allowed"],
+)
+def test_which_suites_are_protected(options: str, variables: dict[str, str], visits: int, decoy: Decoy, tmp_path: Path):
+    machine = Machine(tmp_path, decoy, Rights.USER)
+    (machine.project / "test_it.py").write_text(USES_CLUSTER)
+    process = machine.run(f"{PYTEST} {options}", **variables)
+    assert (process.returncode, len(decoy.visits)) == (0, visits), process.stdout
+
+
+@pytest.mark.parametrize("rights", Rights)
+def test_a_caller_of_pytest_gets_its_cluster_back(rights: Rights, decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, rights)
+    (machine.project / "test_it.py").write_text("def test_it(apiserver): pass")
+    script = "import os, pytest; assert not any(pytest.main(['-q']) for _ in 'ab'); os.system('cat ~/.kube/config')"
+    assert decoy.url in machine.run([sys.executable, "-c", script]).stdout
+
+
+def test_the_modes_of_files_still_count_for_an_ordinary_user(decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, Rights.USER)
+    (machine.project / "closed").touch(0)
+    test = "import pytest\ndef test_it(apiserver): pytest.raises(PermissionError, open, 'closed')"
+    (machine.project / "test_it.py").write_text(test)
+    process = machine.run(PYTEST)
+    assert process.returncode == 0, process.stdout
+
+
+def test_each_test_has_the_identity_that_it_chose(tmp_path: Path) -> None:
+    (tmp_path / "test_it.py").write_text(IDENTITIES)
+    (tmp_path / "loads_on_import.py").write_text("import kubernetes; kubernetes.config.load_kube_config()")
+    process = run_pytest(tmp_path)
+    assert process.returncode == 0, process.stdout
+
+
+@needs_kubectl
+def test_no_cache_of_a_client_outlives_a_reset(tmp_path: Path) -> None:
+    (tmp_path / "test_it.py").write_text(CACHES)
+    process = run_pytest(tmp_path)
+    assert process.returncode == 0, process.stdout
+
+
+def test_the_server_is_reset_after_a_cancelled_teardown(tmp_path: Path) -> None:
+    for name in ("test_a.py", "test_b.py"):
+        (tmp_path / name).write_text(CANCELLED)
+    output = run_pytest(tmp_path).stdout
+    assert output.count("ERROR at teardown") == 4, output
+    assert "4 passed, 4 errors" in output
+
+
+def test_a_proxy_gets_no_request_for_a_cluster(decoy: Decoy, tmp_path: Path) -> None:
+    (tmp_path / "config").write_text("clusters: [{cluster: {server: 'https://real.invalid:6443'}}]")
+    (tmp_path / "test_it.py").write_text(PROXIED)
+    process = run_pytest(tmp_path, HTTPS_PROXY=decoy.url, NO_PROXY="", no_proxy="", KUBECONFIG=str(tmp_path / "config"))
+    assert (process.returncode, decoy.visits) == (0, []), process.stdout
+
+
+def test_an_old_pytest_fails_only_the_tests_that_use_crdkit(tmp_path: Path) -> None:
+    """These are the versions of Debian 12. Installing them needs a package index."""
+    install = [sys.executable, "-m", "pip", "install", "--quiet", "--target", tmp_path / ".old"]
+    subprocess.run([*install, "pytest==7.2.1", "pluggy==1.0.0"], check=True, capture_output=True)
+    (tmp_path / "test_it.py").write_text("def test_plain(): pass\ndef test_server(apiserver): pass")
+    variables = {"PYTHONPATH": str(tmp_path / ".old"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    output = run_pytest(tmp_path, "-p", "crdkit", **variables).stdout
+    assert "crdkit needs pytest 7 and pluggy 1.2" in output
+    assert "1 passed, 1 error" in output
