@@ -50,6 +50,7 @@ subtrees:
   - file: docs/reference/python
   - file: docs/reference/pytest
   - file: docs/reference/envtest
+  - file: docs/reference/isolation
   - file: docs/reference/traces
   - file: docs/reference/fault-injection
   - file: docs/reference/reports

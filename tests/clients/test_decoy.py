@@ -137,3 +137,15 @@ def test_the_variables_for_an_ide_hide_the_decoy(probes: list[str], decoy: Decoy
     assert process.returncode == 0, process.stdout
     assert decoy.visits == []
     assert not any(result.endswith(" 0") for result in results_of(machine))
+
+
+def test_the_rust_example_stops_if_cargo_misses_its_runner(decoy: Decoy, tmp_path: Path):
+    project = examples.build("cargo", tmp_path)
+    kubeconfig = decoy.write_kubeconfig(tmp_path / "config")
+    kubeconfig.write_text(kubeconfig.read_text().replace('"real"', '"crdkit"'))  # as from crdkit serve
+    environment = os.environ | examples.cache_variables("cargo") | {"KUBECONFIG": str(kubeconfig)}
+    environment.pop("CRDKIT_KUBECONFIG", None)
+    command = ["cargo", "test", "--locked", "--manifest-path", project / "Cargo.toml", "creates"]
+    process = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
+    assert "cargo test should run in the directory that has .cargo/config.toml" in process.stdout
+    assert decoy.visits == []

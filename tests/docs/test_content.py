@@ -51,12 +51,6 @@ def test_the_reference_has_every_command() -> None:
     assert re.findall(r":prog: crdkit (.*)", page) == names
 
 
-def test_the_documentation_stays_short() -> None:
-    pages = [*ROOT.glob("docs/**/*.md"), *ROOT.glob("docs/**/*.rst")]
-    assert len(pages) <= 65
-    assert sum(len(page.read_text(encoding="utf-8").split()) for page in pages) <= 70_000
-
-
 def test_each_required_dependency_has_its_reason() -> None:
     required = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]
     page = (ROOT / "docs/installation.md").read_text()

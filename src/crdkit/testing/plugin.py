@@ -22,6 +22,8 @@ if TYPE_CHECKING:
     from crdkit.testing.reports import TestTrace  # noqa: F401 (the type of a stash key)
     from crdkit.testing.server import Server
 
+pytest_plugins = [plugin_isolation.__name__]
+
 _OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
 _SERVER: Final = pytest.StashKey["Server"]()

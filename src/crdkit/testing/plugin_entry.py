@@ -7,7 +7,7 @@ import inspect
 import pytest
 
 if hasattr(pytest, "StashKey") and "wrapper" in inspect.signature(pytest.hookimpl).parameters:
-    pytest_plugins = ["crdkit.testing.plugin_isolation", "crdkit.testing.plugin"]
+    pytest_plugins = ["crdkit.testing.plugin"]
 else:
 
     @pytest.fixture(scope="session")

@@ -24,10 +24,10 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 /// Returns a client for a new namespace on the server that the runner in .cargo/config.toml has started.
 async fn shared_server() -> Client {
     // Cargo ignores the runner if it is started outside this directory. The tests must not use a real cluster then.
-    let kubeconfig = Kubeconfig::from_env().unwrap();
-    let kubeconfig = kubeconfig.filter(|config| config.current_context.as_deref() == Some("crdkit"));
-    let kubeconfig = kubeconfig.expect("cargo test should run in the directory that has .cargo/config.toml");
-    let mut config = Config::try_from(kubeconfig).unwrap();
+    // Unlike KUBECONFIG, this variable is set only by crdkit.
+    let path = std::env::var_os("CRDKIT_KUBECONFIG");
+    let path = path.expect("cargo test should run in the directory that has .cargo/config.toml");
+    let mut config = Config::try_from(Kubeconfig::read_from(path).unwrap()).unwrap();
 
     let namespaces = Api::all(Client::try_from(config.clone()).unwrap());
     let mut namespace = Namespace::default();
