@@ -5,7 +5,7 @@ Every test server imports this module, so it has to stay cheap. Each function im
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -48,11 +48,16 @@ def hook_events(document: Document) -> set[str]:
     return hooks.events(document) if document.origin.tool is Tool.CHART else set()
 
 
-def hook_errors(objects: Sequence[Document], kube: KubeVersion) -> Iterator[tuple[Document, str]]:
-    """Yield each object that needs another one which its chart creates too late or deletes too early, and why."""
+def hook_errors(
+    objects: Sequence[Document], kube: KubeVersion, exists: Callable[[Document], bool]
+) -> Iterator[tuple[Document, str]]:
+    """Yield each object that needs another one which its chart creates too late or deletes too early, and why.
+
+    ``exists`` returns whether the server already has the object of a manifest.
+    """
     from crdkit.checkers.validate.relations import hook_order
 
-    for finding in hook_order.findings(_plan(objects, kube).steps):
+    for finding in hook_order.findings(_plan(objects, kube).steps, exists):
         yield objects[finding.subject.number], finding.text
 
 
@@ -68,6 +73,15 @@ def _plan(objects: Sequence[Document], kube: KubeVersion) -> Plan:
     from crdkit.checkers.validate.plan import Plan
 
     return Plan([Input(document.file, document) for document in objects], (), CRDLibrary(), kube)
+
+
+def is_stored(registry: Registry, document: Document) -> bool:
+    """Return whether a server has the object of a manifest."""
+    from crdkit.checkers.dry_run.cluster import TargetCluster
+
+    cluster = TargetCluster(registry)
+    resource = cluster.find(document.value)
+    return resource is not None and cluster.contains(resource, document.value)
 
 
 async def delete(registry: Registry, manifest: JsonObject) -> None:

@@ -10,8 +10,8 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, Input, objects
-from crdkit.checkers.manifests.identity import defined_kind, group_kind
-from crdkit.checkers.public import hook_events
+from crdkit.checkers.manifests.identity import ObjectKey, defined_kind, group_kind, object_key
+from crdkit.checkers.public import hook_events, is_stored
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.validate.applier import Applier
 from crdkit.testing.installation.installer import Installer
@@ -34,6 +34,8 @@ class Installation:
         self._applier = Applier(registry, FieldValidation.WARN, webhooks=False)
         self._applied: set[bytes] = set()
         """The JSON text of each manifest that was applied without findings."""
+        self._was_stored: dict[ObjectKey, bool] = {}
+        """Whether each object existed before its first update. A hook cannot rely on what an update has created."""
         self.report = Report()
         """The findings of the last update."""
         self.documents: dict[Subject, Document] = {}
@@ -51,7 +53,9 @@ class Installation:
             return await self._send([document for document in batch if _content(document) in outdated])
 
         installer = Installer(self._registry, self._simulation, send, self._fail)
-        steps = installer.steps(documents)
+        for document in documents:
+            self._was_stored.setdefault(object_key(document.value), is_stored(self._registry, document))
+        steps = installer.steps(documents, exists=lambda document: self._was_stored[object_key(document.value)])
         steps = [step for step in steps if not isinstance(step, Delete) or _content(step.hook) in outdated]
         await installer.install(steps)
         self._applied = set(map(_content, documents)) - set(map(_content, self.documents.values()))

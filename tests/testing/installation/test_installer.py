@@ -69,3 +69,44 @@ print(*sys.modules)"""
     assert [
         name for name in modules if name.removeprefix("crdkit.checkers.").startswith(heavy) and "crdkit" in name
     ] == []
+
+
+@needs_helm
+@pytest.mark.parametrize(
+    ("needed", "user"),
+    [(ACCOUNT, JOB), (SECRET, job(container={"envFrom": [{"secretRef": {"name": "shop"}}]})), (CRD, CART)],
+)
+def test_a_hook_can_use_an_object_that_the_server_has(
+    needed: dict[str, object], user: dict[str, object], apiserver: Server
+) -> None:
+    write(chart("c", needed, hook(user)))
+    with pytest.raises(Rejected, match="does not exist yet"):
+        apiserver.apply("c")
+    apiserver.apply(needed)
+    assert [item["kind"] for item in apiserver.apply("c")] == [user["kind"], needed["kind"]]
+
+
+@needs_helm
+def test_an_object_in_another_namespace_is_of_no_use_to_a_hook(apiserver: Server) -> None:
+    write(chart("c", ACCOUNT, hook(JOB)))
+    apiserver.apply([ACCOUNT, obj("Namespace", "sky")])
+    with pytest.raises(Rejected, match="does not exist yet"):
+        apiserver.apply("c", namespace="sky")
+    apiserver.apply(ACCOUNT, namespace="sky")
+    assert len(apiserver.apply("c", namespace="sky")) == 2
+
+
+@needs_helm
+def test_an_existing_object_that_the_chart_deletes_is_of_no_use_to_a_later_hook(apiserver: Server) -> None:
+    write(chart("c", hook(ACCOUNT, policy="hook-succeeded"), hook(JOB, "post-install")))
+    apiserver.apply(ACCOUNT)
+    with pytest.raises(Rejected, match="its delete policy has removed by then"):
+        apiserver.apply("c")
+
+
+@needs_helm
+def test_a_hook_can_use_an_object_in_the_data_directory() -> None:
+    write(chart("c", ACCOUNT, hook(JOB)) | {"account.yaml": ACCOUNT})
+    run = [sys.executable, "-m", "crdkit", "run", "--data-dir=state"]
+    statuses = [subprocess.call([*run, path, "--", sys.executable, "-c", ""]) for path in ("c", "account.yaml", "c")]
+    assert statuses == [2, 0, 0]

@@ -7,6 +7,7 @@ import time
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import field
+from functools import partial
 from typing import TYPE_CHECKING, Final, NoReturn, TypeAlias
 
 from crdkit.apimachinery.meta.records import record
@@ -15,7 +16,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.scheme.kinds import SECRET
 from crdkit.apiserver.resources.registry import Registry
-from crdkit.checkers.public import Document, delete, identity
+from crdkit.checkers.public import Document, delete, identity, is_stored
 from crdkit.testing.backend import wait_for_programs
 from crdkit.testing.errors import NotReady, Rejected
 from crdkit.testing.installation.order import is_crd, partition
@@ -73,7 +74,12 @@ class Installer:
     """Whether objects were applied although the programs were not ready, which `install` then waits for again."""
 
     def steps(
-        self, documents: Sequence[Document], action: str = "install", *, has_webhook_servers: bool = False
+        self,
+        documents: Sequence[Document],
+        action: str = "install",
+        *,
+        has_webhook_servers: bool = False,
+        exists: Callable[[Document], bool] | None = None,
     ) -> list[Step]:
         """Return the result of `to_steps` for this server, whose trace learns the values of the Secrets.
 
@@ -90,6 +96,7 @@ class Installer:
             programs=simulation.programs if simulation else None,
             webhooks=simulation.webhook_configurations() if simulation and simulation.has_new_programs else (),
             has_webhook_servers=has_webhook_servers,
+            exists=exists or partial(is_stored, self.registry),
         )
 
     async def install(self, steps: Sequence[Step]) -> list[JsonObject]:

@@ -7,7 +7,7 @@ they admit are sent.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -68,16 +68,18 @@ def to_steps(
     programs: Programs | None = None,
     webhooks: Sequence[JsonObject] = (),
     has_webhook_servers: bool = False,
+    exists: Callable[[Document], bool] = lambda _: False,
 ) -> list[Step]:
     """Return the steps of Helm's ``action``, install or upgrade, for manifests in the order of their paths.
 
     ``programs`` are those that pods run, and ``webhooks`` the configurations that the cluster already has for them.
     Without programs, webhook configurations come last, since they would block other objects until a server is started.
-    They keep their place if the caller ``has_webhook_servers`` already, as a test may.
+    They keep their place if the caller ``has_webhook_servers`` already, as a test may. ``exists`` returns whether the
+    server already has the object of a manifest, which a hook can then use.
     """
     steps: list[Step] = []
     if action == "install" and any(map(hook_events, documents)):
-        for document, message in hook_errors(documents, kube):
+        for document, message in hook_errors(documents, kube, exists):
             steps.append(Fail(document, f"{identity.display_name(document.value)}: {message}"))
     installed = [document for document in documents if not hook_events(document) or hooks.is_installed(document)]
     unserved: list[Document] = []

@@ -8,9 +8,9 @@ release does not define is assumed to exist.
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.grouping import grouped
@@ -26,6 +26,9 @@ from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Role, Step
 from crdkit.checkers.validate.relations import pod_needs
+
+Exists: TypeAlias = Callable[[Document], bool]
+"""Returns whether the server on which a release is installed already has the object of a manifest."""
 
 
 class _Phase(enum.IntEnum):
@@ -55,7 +58,7 @@ _WORKLOAD_POD_SPECS: Final = _POD_SPECS | {
 _INITIAL_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
 
 
-def findings(steps: Sequence[Step]) -> Iterator[Finding]:
+def findings(steps: Sequence[Step], exists: Exists = lambda _: False) -> Iterator[Finding]:
     """Yield a finding for each object that a hook lacks because of the order in which its release is applied."""
     deployed = [step for step in steps if step.role is Role.CHECKED and step.document.origin.tool is not Tool.UNKNOWN]
     deployed.sort(key=_output_order)
@@ -64,7 +67,7 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
     by_target = grouped(steps, _target) if with_hooks else {}
     for release in with_hooks:
         others = [other for step in release for other in by_target[_target(step)] if _exists_before(other, step)]
-        yield from _release_findings(release, others)
+        yield from _release_findings(release, others, exists)
 
 
 def _output_order(step: Step) -> tuple[int, int]:
@@ -73,17 +76,17 @@ def _output_order(step: Step) -> tuple[int, int]:
     return rank, step.stage
 
 
-def _release_findings(release: Sequence[Step], others: Sequence[Step]) -> Iterator[Finding]:
+def _release_findings(release: Sequence[Step], others: Sequence[Step], exists: Exists) -> Iterator[Finding]:
     """Yield the findings of one release. ``others`` are the versions of its objects that exist beforehand."""
     old = [step for step in others if step.role is Role.EXISTING and _is_from_release(step.document)]
     old_subjects = {step.subject for step in old}
     foreign = {_target(step) for step in others if step.subject not in old_subjects}
-    on_install = _missing(release, "install", foreign)
+    on_install = _missing(release, "install", foreign, exists)
     if not old:
         yield from on_install
         return
     remaining = {_target(step) for step in old if not hooks.is_temporary(step.document)}
-    on_upgrade = list(_missing(release, "upgrade", foreign | remaining))
+    on_upgrade = list(_missing(release, "upgrade", foreign | remaining, exists))
     yield from on_upgrade
     if not on_upgrade:
         for finding in on_install:
@@ -112,7 +115,9 @@ def _is_from_release(old: Document) -> bool:
     return old.origin.tool is not Tool.UNKNOWN or bool(release_name)
 
 
-def _missing(release: Sequence[Step], operation: str, existing: Collection[ObjectKey]) -> Iterator[Finding]:
+def _missing(
+    release: Sequence[Step], operation: str, existing: Collection[ObjectKey], exists: Exists
+) -> Iterator[Finding]:
     """Yield the findings for an ``operation``, ``install`` or ``upgrade``, in a cluster with ``existing`` objects."""
     schedule = list(_schedule(release, operation))
     creations = grouped(schedule, lambda creation: _target(creation.step))
@@ -122,8 +127,8 @@ def _missing(release: Sequence[Step], operation: str, existing: Collection[Objec
         for target, field in _needs(hook.step).items():
             if target in existing or target not in defined:
                 continue
-            if cause := _why_absent(creations.get(target, []), hook):
-                needed = defined[target]
+            needed = defined[target]
+            if cause := _why_absent(creations.get(target, []), hook, is_on_server=exists(needed.document)):
                 message = f"this {hook.event} hook needs {target.group_kind.kind} {needed.key.name}, which {cause}"
                 yield _finding(hook.step, field, message, needed)
 
@@ -154,13 +159,16 @@ def _finding(step: Step, field: FieldPath, message: str, needed: Step) -> Findin
     return replace(finding, field=field_text(field))
 
 
-def _why_absent(creations: Sequence[_Creation], hook: _Creation) -> str:
+def _why_absent(creations: Sequence[_Creation], hook: _Creation, *, is_on_server: bool) -> str:
     """Return why an object does not exist when a hook runs, and the remedy. Return "" if it exists then.
 
-    ``creations`` are the entries of the schedule that create the object.
+    ``creations`` are the entries of the schedule that create the object. Such an entry can also delete an object that
+    ``is_on_server`` before the installation.
     """
     earlier = [entry for entry in creations if (entry.phase, entry.position) <= (hook.phase, hook.position)]
     if any(entry.phase is hook.phase or not entry.is_temporary for entry in earlier):
+        return ""
+    if is_on_server and not earlier:
         return ""
     state = "its delete policy has removed by then" if earlier else "does not exist yet"
     return f"{state}; make that a {hook.event} hook with a lower weight"
