@@ -83,3 +83,18 @@ def test_objects_of_any_shape_can_be_summarized(objects: list[dict[str, Any]]) -
     ]
     sections = reading.parse([SECTION, *(json.dumps(change).encode() + b"\n" for change in changes)])
     assert 0 < len(summary.render(summary.summarize(sections))) < summary.MAX_LINES
+
+
+def test_a_trace_beyond_the_limit_is_rejected_unread(tmp_path: Path) -> None:
+    with (tmp_path / "trace").open("wb") as file:
+        file.write(HEADER + SECTION)
+        file.truncate(reading.MAX_FILE_BYTES + 1)
+    progress: list[int] = []
+    with pytest.raises(reading.InvalidTrace, match="larger than 512 MiB"):
+        reading.read(tmp_path / "trace", progress.append)
+    assert progress == []
+
+
+def test_a_line_beyond_the_limit_is_rejected(tmp_path: Path) -> None:
+    with pytest.raises(reading.InvalidTrace, match="line 3 is longer than 32 MiB"):
+        read(tmp_path, HEADER + SECTION + b'{"type":"end"}' + b" " * (32 << 20))

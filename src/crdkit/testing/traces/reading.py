@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from dataclasses import field, fields
 from functools import lru_cache, partial
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, BinaryIO, Final, NamedTuple, TypeVar
 
 import orjson
 
@@ -20,6 +20,8 @@ from crdkit.apiserver.trace.entries import Origin
 
 T = TypeVar("T")
 
+MAX_FILE_BYTES: Final = 512 * 1024 * 1024
+"""Twice the size from which a trace takes no more sections. All of a trace is kept in memory."""
 _MAX_LINE_BYTES: Final = 32 * 1024 * 1024
 MAX_SECONDS: Final = 2**34
 """A bound on times, so that each can be shown as a date."""
@@ -232,13 +234,22 @@ def read(path: Path, advance: Callable[[int], object] | None = None) -> list[Sec
     if not is_trace(path):
         path.stat()
         raise InvalidTrace(f"{path} is not a trace of crdkit")
+    if path.stat().st_size > MAX_FILE_BYTES:
+        raise InvalidTrace(f"{path} is larger than {MAX_FILE_BYTES >> 20} MiB, which is the limit for a trace")
     with path.open("rb") as file:
-        lines = iter(partial(file.readline, _MAX_LINE_BYTES), b"")
+        lines = _limited_lines(file)
         try:
             _check_header(next(lines))
             return parse(_reported(lines, advance) if advance else lines)
         except InvalidTrace as error:
             raise InvalidTrace(f"{path}: {error}") from error
+
+
+def _limited_lines(file: BinaryIO) -> Iterator[bytes]:
+    for number, line in enumerate(iter(partial(file.readline, _MAX_LINE_BYTES + 1), b""), 1):
+        if len(line) > _MAX_LINE_BYTES:
+            raise InvalidTrace(f"line {number} is longer than {_MAX_LINE_BYTES >> 20} MiB, which is the limit")
+        yield line
 
 
 def _reported(lines: Iterable[bytes], advance: Callable[[int], object]) -> Iterator[bytes]:
@@ -262,7 +273,7 @@ def parse(lines: Iterable[bytes]) -> list[Section]:
     objects: dict[str, bytes] = {}
     with paused_garbage_collection():
         for number, line in enumerate(lines, 2):
-            if not line.endswith(b"\n") and len(line) < _MAX_LINE_BYTES:
+            if not line.endswith(b"\n"):
                 break  # The server was killed, or the disk became full, in the middle of the last line.
             try:
                 values = _decode(line)
