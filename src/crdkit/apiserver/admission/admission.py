@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -28,9 +29,16 @@ class Admission:
     """
 
     def __init__(
-        self, cache: Cache, kube: KubeVersion, caller: Caller, authorizer: Authorizer, *, source: ParamSource
+        self,
+        cache: Cache,
+        kube: KubeVersion,
+        caller: Caller,
+        authorizer: Authorizer,
+        *,
+        source: ParamSource,
+        disabled_plugins: Collection[str] = (),
     ) -> None:
-        self.configurations = Configurations(cache)
+        self.configurations = Configurations(cache, disabled_plugins)
         self.namespaces = Namespaces(cache)
         self.mutating_prefilter = Prefilter(
             self.configurations, kinds.MUTATING_WEBHOOKS, kinds.MUTATING_POLICY, kinds.MUTATING_POLICY_BINDING

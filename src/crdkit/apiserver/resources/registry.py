@@ -112,7 +112,12 @@ class Registry:
         ]
         self._builtin = {(kind.group, kind.version, kind.plural): self._create_resource(kind) for kind in self._kinds}
         self.admission = Admission(
-            cache, kube, conversion.caller, self.access_control.authorizer, source=Params(cache, self.find_kind)
+            cache,
+            kube,
+            conversion.caller,
+            self.access_control.authorizer,
+            source=Params(cache, self.find_kind),
+            disabled_plugins=self.options["disable_admission_plugins"],
         )
         self.store = Store(self, kube, AdmissionChain(self.admission, AdmissionPlugins(self).for_endpoint), trace)
         self._crd_controllers: CRDReconciler | None = None

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import Final
 from weakref import WeakKeyDictionary
 
+from crdkit.apiserver.admission.configurations import DYNAMIC_PLUGINS
 from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import Cluster
 from crdkit.apiserver.registry.resource import Endpoint
@@ -45,15 +46,22 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
 }
 """The plugins as ``module:Class`` in calling order, each with the resources it handles, such as ``pods/status``."""
 
-_UNIMPLEMENTED: Final = """
-    AlwaysAdmit AlwaysDeny AlwaysPullImages DenyServiceExternalIPs EventRateLimit
+_UNIMPLEMENTED_NAMES: Final = """
+    AlwaysDeny AlwaysPullImages DenyServiceExternalIPs EventRateLimit
     ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology NamespaceAutoProvision
     NamespaceExists NodeRestriction PodNodeSelector PodTolerationRestriction PodGroupProtection
+    PersistentVolumeLabel SecurityContextDeny
 """
-"""The other plugins of kube-apiserver. Disabling one is accepted and has no effect."""
-_ALWAYS_ON: Final = frozenset(
-    {"MutatingAdmissionPolicy", "MutatingAdmissionWebhook", "ValidatingAdmissionPolicy", "ValidatingAdmissionWebhook"}
-)
+UNIMPLEMENTED: Final = frozenset(_UNIMPLEMENTED_NAMES.split())
+"""The other plugins of kube-apiserver, also of older releases. Disabling one is accepted and has no effect."""
+
+
+def _plugin_name(reference: str) -> str:
+    return reference.partition(":")[2]
+
+
+IMPLEMENTED: Final = frozenset({*map(_plugin_name, PLUGINS), *DYNAMIC_PLUGINS, "AlwaysAdmit"})
+"""The names of the plugins that can be enabled. AlwaysAdmit does nothing."""
 
 
 class PluginNameError(ValueError):
@@ -63,22 +71,16 @@ class PluginNameError(ValueError):
 def check_plugin_names(options: Options) -> None:
     """Validate the names given to ``--enable-admission-plugins`` and ``--disable-admission-plugins``.
 
-    Raises `PluginNameError` if a plugin is unknown, is in both lists, or cannot be enabled or disabled.
+    Raises `PluginNameError` if a plugin is unknown, is in both lists, or cannot be enabled.
     """
     enabled, disabled = set(options["enable_admission_plugins"]), set(options["disable_admission_plugins"])
-    implemented = set(map(_plugin_name, PLUGINS)) | _ALWAYS_ON
     for problem, names in (
-        ("are unknown", (enabled | disabled) - implemented - set(_UNIMPLEMENTED.split())),
+        ("are unknown", (enabled | disabled) - IMPLEMENTED - UNIMPLEMENTED),
         ("are both enabled and disabled", enabled & disabled),
-        ("are not implemented", enabled - implemented),
-        ("cannot be disabled", disabled & _ALWAYS_ON),
+        ("are not implemented", enabled - IMPLEMENTED),
     ):
         if names:
             raise PluginNameError(f"these admission plugins {problem}: {', '.join(sorted(names))}")
-
-
-def _plugin_name(reference: str) -> str:
-    return reference.partition(":")[2]
 
 
 class AdmissionPlugins:
