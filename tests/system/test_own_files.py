@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import re
 from pathlib import Path
 
 import pytest
 
-from crdkit.system import own_files
+from crdkit.system import own_files, streams
 
 OURS = re.compile(b"ours")
 needs_posix = pytest.mark.skipif(os.name != "posix", reason="needs links, pipes and file modes")
@@ -80,3 +81,55 @@ def test_a_name_cannot_leave_its_directory(name: str, tmp_path: Path) -> None:
     (tmp_path / "link").symlink_to(tmp_path.parent)
     with pytest.raises(OSError, match=r"is not in|is a link"):
         own_files.below(tmp_path, name)
+
+
+@pytest.fixture
+def mount_point(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Return a file that can be neither replaced nor deleted, like one that a container has mounted."""
+    path = tmp_path / "file"
+    path.write_bytes(b"ours, old")
+    unlink = os.unlink
+
+    def busy(*_: object) -> None:
+        raise OSError(errno.EBUSY, os.strerror(errno.EBUSY))
+
+    monkeypatch.setattr(os, "replace", busy)
+    monkeypatch.setattr(os, "unlink", lambda name, **options: busy() if name == path else unlink(name, **options))
+    return path
+
+
+@needs_posix
+@pytest.mark.parametrize("content", [b"ours", b"ours, and much longer"])
+def test_a_mount_point_is_overwritten_and_emptied(content: bytes, mount_point: Path) -> None:
+    own_files.write(mount_point, content, OURS)
+    assert (mount_point.read_bytes(), mount_point.stat().st_mode & 0o777) == (content, 0o600)
+    own_files.remove(mount_point, OURS)
+    assert (mount_point.read_bytes(), list(mount_point.parent.iterdir())) == (b"", [mount_point])
+
+
+def test_a_mount_point_on_a_full_disk_keeps_its_content(mount_point: Path) -> None:
+    resource = pytest.importorskip("resource")
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+
+    def replace() -> None:
+        with own_files.replacing(mount_point, OURS) as temporary:
+            temporary.write_bytes(b"ours, and much longer")
+            resource.setrlimit(resource.RLIMIT_FSIZE, (12, limits[1]))
+
+    try:
+        with pytest.raises(OSError, match="File too large"):
+            replace()
+    finally:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+    assert mount_point.read_bytes() == b"ours, old"
+
+
+@needs_posix
+def test_an_output_to_a_pipe_without_a_reader_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(streams, "READER_SECONDS", 0)
+    os.mkfifo(tmp_path / "pipe")
+    (tmp_path / "link").symlink_to("pipe")
+    with pytest.raises(OSError, match="no program reads from this pipe"):
+        own_files.write_output(tmp_path / "pipe", b"new", OURS)
+    with pytest.raises(FileExistsError, match="is a link"):
+        own_files.write_output(tmp_path / "link", b"new", OURS)

@@ -54,7 +54,7 @@ from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.options.declarations import Options
-from crdkit.options.syntax import optional_path
+from crdkit.options.syntax import optional_path, output_path
 
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import Routes
@@ -136,7 +136,7 @@ class Server:
                 from crdkit.apiserver.observability.audit_policy import AuditPolicy
 
                 policy = AuditPolicy.load(Path(options["audit_policy_file"])) if options["audit_policy_file"] else None
-                audit_log = self._logs["audit"] = AuditLog(Path(options["audit_log_path"]), policy)
+                audit_log = self._logs["audit"] = AuditLog(output_path(options["audit_log_path"]), policy)
                 self._observers.append(audit_log)
                 self._filters = (audit_log.collect_bodies, *self._filters)
             with self._components.use_clock() if self._components else nullcontext():

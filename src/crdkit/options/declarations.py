@@ -253,7 +253,9 @@ class ServerOptions(TypedDict, total=False):
     ]
 
     access_log: Annotated[Flag, _logs("Log each request to standard error.", where=_OWN)]
-    audit_log_path: Annotated[OutputFile, _logs("Write an audit log, which `crdkit versions clients` can read.")]
+    audit_log_path: Annotated[
+        OutputFile, _logs("Write an audit log, which `crdkit versions clients` can read; - is standard output.")
+    ]
     audit_policy_file: Annotated[
         InputFile,
         _logs(

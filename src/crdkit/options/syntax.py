@@ -67,6 +67,11 @@ def optional_path(value: Path | str | None) -> Path | None:
     return Path(value) if value else None
 
 
+def output_path(value: Path | str) -> Path:
+    """Return the value of an option that names an output as a `Path`. ``-`` is standard output."""
+    return Path("/dev/stdout" if str(value) == "-" else value)
+
+
 def split_lists(values: Iterable[str]) -> list[str]:
     """Split the values of a repeated flag at commas: ``["a,b", "c"]`` gives ``["a", "b", "c"]``."""
     return [item.strip() for value in values for item in value.split(",") if item.strip()]
@@ -203,7 +208,7 @@ Networks = Annotated[str, Syntax("CIDR[,CIDR]", validate=parse_networks)]
 PortRange = Annotated[str, Syntax("FIRST-LAST", validate=parse_port_range)]
 AuthorizationMode = Annotated[_Mode, Syntax("MODE", choices=get_args(_Mode))]
 InputFile = Annotated[Path | str | None, _INPUT_FILE]
-OutputFile = Annotated[Path | str | None, _INPUT_FILE._replace(path="output")]
+OutputFile = Annotated[Path | str | None, _INPUT_FILE._replace(parse=output_path, path="output")]
 Directory = Annotated[Path | None, Syntax("DIRECTORY", (Path,), Path, path="directory")]
 InputFiles = Annotated[Sequence[Path | str], _list("FILE", (str, PathLike), path="input")]
 Names = Annotated[Sequence[str], _list("NAME,...", parse=split_lists)]

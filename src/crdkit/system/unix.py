@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 
 from typing_extensions import override
 
+from crdkit.system import streams
 from crdkit.system.base import SignalHandler, System, handling
 
 if TYPE_CHECKING:
@@ -32,6 +33,7 @@ class Unix(System):
     def new_event_loop(self) -> AbstractEventLoop:
         import uvloop
 
+        streams.reserve_standard_descriptors()
         loop: AbstractEventLoop = uvloop.new_event_loop()
         return loop
 

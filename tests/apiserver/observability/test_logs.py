@@ -210,3 +210,24 @@ def test_versions_command_fails_without_audit_events(
             standalone_mode=False,
         )
     assert (ended.value.code, capsys.readouterr().err) == (2, f"crdkit: {tmp_path}/page contains no audit events\n")
+
+
+def test_a_full_disk_leaves_only_whole_lines(tmp_path: Path) -> None:
+    resource = pytest.importorskip("resource")
+    file = RotatingFile(tmp_path / "log", own_files.ANY)
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.setrlimit(resource.RLIMIT_FSIZE, (6, limits[1]))  # Like a full disk, this cuts a write short.
+    try:
+        with pytest.raises(OSError, match="File too large"):
+            file.write(b"one\ntwo\n")
+    finally:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+    assert (tmp_path / "log").read_bytes() == b"one\n"
+    file.write(b"three\n")
+    assert (tmp_path / "log").read_bytes() == b"one\nthree\n"
+
+
+def test_the_half_line_of_a_killed_server_is_not_continued(tmp_path: Path) -> None:
+    (tmp_path / "log").write_bytes(b"one\ntw")
+    RotatingFile(tmp_path / "log", own_files.ANY).write(b"three\n")
+    assert (tmp_path / "log").read_bytes() == b"one\ntw\nthree\n"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import sys
 from datetime import UTC, datetime
 
@@ -9,6 +10,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import GroupResource
 from crdkit.apiserver.observability.log_writer import LogWriter
 from crdkit.apiserver.trace.entries import AnyEntry, RequestEntry
+from crdkit.system import streams
 
 
 class AccessLog(LogWriter):
@@ -47,8 +49,12 @@ class AccessLog(LogWriter):
 
 
 def _write_stderr(data: bytes) -> None:
-    sys.stderr.buffer.write(data)
-    sys.stderr.buffer.flush()
+    try:
+        descriptor = sys.stderr.fileno() if sys.stderr else 2
+    except io.UnsupportedOperation:  # A test captures it in memory.
+        sys.stderr.write(data.decode())
+    else:
+        streams.write_lines(descriptor, data)
 
 
 def _quote(value: str) -> str:

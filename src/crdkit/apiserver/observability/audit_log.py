@@ -22,6 +22,7 @@ from crdkit.apiserver.endpoints.messages import MAX_BODY_BYTES, Handler, HttpReq
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.observability.audit_policy import AuditConfig, AuditPolicy
 from crdkit.apiserver.observability.log_writer import MAX_USER_AGENT_LENGTH, LogWriter, RotatingFile
+from crdkit.system import streams
 
 _SIGNATURE: Final = re.compile(rb'\A\{"kind":"Event"')
 _ONE_EVENT_PER_REQUEST: Final = AuditPolicy(
@@ -35,13 +36,17 @@ _ONE_EVENT_PER_REQUEST: Final = AuditPolicy(
 
 
 class AuditLog(LogWriter):
-    """Writes audit events to a rotating file. Raises `OSError` if the file cannot be created.
+    """Writes audit events to a rotating file or a stream. Raises `OSError` if that cannot be opened.
 
     Without a ``policy``, each request gets one event at the Metadata level.
     """
 
     def __init__(self, path: Path, policy: AuditPolicy | None = None) -> None:
-        super().__init__(RotatingFile(path, _SIGNATURE).write)
+        if streams.is_stream(path, follow_link=True):  # Images often have a link to /dev/stdout in place of a log.
+            stream = streams.Stream(path)
+            super().__init__(stream.write, on_end=stream.close)
+        else:
+            super().__init__(RotatingFile(path, _SIGNATURE).write)
         self._policy = policy or _ONE_EVENT_PER_REQUEST
 
     async def collect_bodies(self, handler: Handler, request: HttpRequest) -> HttpResponse:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import logging
 import os
 import re
@@ -10,7 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from crdkit.system import own_files
+from crdkit.system import own_files, streams
 
 logger = logging.getLogger(__name__)
 
@@ -23,12 +24,20 @@ FLUSH_TIMEOUT: Final = 5.0
 class LogWriter:
     """Buffers log lines and passes them to the function ``write`` in a background thread.
 
-    If the buffer is full or writing fails, the lines are lost and counted in the ``dropped`` attribute.
+    If the buffer is full or writing fails, the lines are lost and counted in the ``dropped`` attribute. The thread
+    calls ``on_end`` after the last line.
     """
 
-    def __init__(self, write: Callable[[bytes], object], *, max_bytes: int = MAX_BUFFER_BYTES) -> None:
+    def __init__(
+        self,
+        write: Callable[[bytes], object],
+        *,
+        on_end: Callable[[], object] | None = None,
+        max_bytes: int = MAX_BUFFER_BYTES,
+    ) -> None:
         self.dropped = 0
         self._write = write
+        self._on_end = on_end
         self._max_bytes = max_bytes
         self._buffer = bytearray()
         self._closed = False
@@ -60,6 +69,8 @@ class LogWriter:
                 logger.warning("cannot write log lines: %s", error)
                 with self._changed:
                     self.dropped += batch.count(b"\n")
+        if self._on_end:
+            self._on_end()
 
     def _next_batch(self) -> bytes:
         with self._changed:
@@ -69,29 +80,37 @@ class LogWriter:
 
 
 class RotatingFile:
-    """A log file with mode 0600 that is renamed to ``<name>.1`` when full.
+    """A log file with mode 0600 that is renamed to ``<name>.1`` when full. It has only whole lines.
 
     Raises `OSError` if it cannot be created, or if one of the two files exists and lacks the ``signature``.
     """
 
     def __init__(self, path: Path, signature: re.Pattern[bytes], *, max_bytes: int = MAX_FILE_BYTES) -> None:
         self._path, self._signature, self._max_bytes = path, signature, max_bytes
-        # /dev/stdout is a link, and may lead to a file.
-        self._is_stream = path.is_fifo() or path.is_char_device() or path.parent in (Path("/dev"), Path("/dev/fd"))
-        if not self._is_stream:
-            own_files.check(path, signature)
-            own_files.check(rotated_path(path), signature)
+        own_files.check(path, signature)
+        own_files.check(rotated_path(path), signature)
         self.write(b"")
 
     def write(self, data: bytes) -> None:
-        """Append to the file. Raises `OSError`."""
-        size = self._path.stat().st_size if self._path.is_file() and not self._is_stream else 0
+        """Append lines to the file. Raises `OSError`."""
+        size = self._path.stat().st_size if self._path.is_file() else 0
         if size and size + len(data) > self._max_bytes:
-            own_files.check(rotated_path(self._path), self._signature)
+            self._rotate()
+        descriptor = os.open(self._path, os.O_RDWR | os.O_APPEND | os.O_CREAT | own_files.NO_FOLLOW, 0o600)
+        with io.FileIO(descriptor, "a+") as file:
+            if data and file.tell():
+                file.seek(-1, os.SEEK_END)
+                if file.read(1) != b"\n":  # A server was killed while it wrote a line.
+                    data = b"\n" + data
+            streams.write_lines(descriptor, data)
+
+    def _rotate(self) -> None:
+        own_files.check(rotated_path(self._path), self._signature)
+        try:
             self._path.replace(rotated_path(self._path))
-        no_follow = 0 if self._is_stream else own_files.NO_FOLLOW
-        with open(self._path, "ab", opener=lambda path, flags: os.open(path, flags | no_follow, 0o600)) as file:
-            file.write(data)
+        except OSError as error:
+            if not own_files.is_fixed(error):  # Such a file grows instead, since no line may be lost.
+                raise
 
 
 def rotated_path(path: Path) -> Path:

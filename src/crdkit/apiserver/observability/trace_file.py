@@ -9,7 +9,7 @@ import os
 import shutil
 import time
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from itertools import chain, islice, takewhile
 from pathlib import Path
 from typing import Final
@@ -21,7 +21,7 @@ from crdkit.apiserver.observability.trace_format import HEADER, SIGNATURE, LineE
 from crdkit.apiserver.trace.entries import AnyEntry, ChangeEntry, Delivery
 from crdkit.apiserver.trace.secrets import Redactor
 from crdkit.apiserver.trace.trace import DELIVERY_SECONDS, Excerpt, Trace
-from crdkit.system import own_files
+from crdkit.system import own_files, streams
 
 logger = logging.getLogger(__name__)
 
@@ -83,6 +83,8 @@ class TraceFile:
     for `read_unredacted`, since nobody reads most of it after a pass. It must be as private and short-lived as the
     database.
 
+    A stream gets the trace only at the end, since a value that later becomes a secret could not be hidden in it.
+
     If the file cannot be written, that is logged once, and it is discarded. The server goes on without it.
     """
 
@@ -91,6 +93,7 @@ class TraceFile:
         self._is_unredacted = is_unredacted
         self._listed_values: set[str] = set()
         self._path = path
+        self._is_stream = streams.is_stream(path)
         self._description = description
         self._encoder = LineEncoder()
         self._pending: list[AnyEntry] = []
@@ -106,7 +109,7 @@ class TraceFile:
         """Write the remaining entries and end the section."""
         self._closing.set()
         self._wake.set()
-        await asyncio.wait([self._task], timeout=_STOP_SECONDS)
+        await asyncio.wait([self._task], timeout=_STOP_SECONDS + (streams.READER_SECONDS if self._is_stream else 0))
 
     def _on_entry(self, entry: AnyEntry) -> None:
         if len(self._pending) >= _MAX_PENDING:  # The disk is slow, and only the trace itself has bounded memory.
@@ -117,15 +120,7 @@ class TraceFile:
 
     async def _run(self) -> None:
         try:
-            await self._flush()
-            self._trace.has_tried_file.set()
-            while not self._closing.is_set():
-                await self._wake.wait()
-                with suppress(TimeoutError):
-                    await asyncio.wait_for(self._closing.wait(), FLUSH_SECONDS)
-                await self._flush()
-            await self._flush()
-            await asyncio.to_thread(self._finish, self._trace.secrets.redactor())
+            await (self._write_stream() if self._is_stream else self._update_file())
         except OSError as error:
             logger.warning("cannot write the trace to %s: %s", self._path, error.strerror)
             self._trace.has_lost_file = True
@@ -134,6 +129,30 @@ class TraceFile:
             self._trace.has_tried_file.set()
             self._trace.listeners.remove(self._on_entry)
             self._pending.clear()
+
+    async def _write_stream(self) -> None:
+        self._trace.has_tried_file.set()
+        await self._closing.wait()
+        redactor = self._trace.secrets.redactor()
+        section = section_lines(self._description, self._trace.excerpt(), redactor)
+        lines = chain([HEADER], section, redact_lines(self._trace.closing_lines, redactor), [end_line()])
+
+        def write() -> None:
+            with closing(streams.Stream(self._path)) as stream:
+                stream.write(b"".join(lines))
+
+        await asyncio.to_thread(write)
+
+    async def _update_file(self) -> None:
+        await self._flush()
+        self._trace.has_tried_file.set()
+        while not self._closing.is_set():
+            await self._wake.wait()
+            with suppress(TimeoutError):
+                await asyncio.wait_for(self._closing.wait(), FLUSH_SECONDS)
+            await self._flush()
+        await self._flush()
+        await asyncio.to_thread(self._finish, self._trace.secrets.redactor())
 
     async def _flush(self) -> None:
         redactor = self._trace.secrets.redactor()
@@ -182,7 +201,7 @@ class TraceFile:
 
     def _append_entries(self, lines: Iterable[bytes]) -> None:
         data = b"".join(lines)
-        usage = shutil.disk_usage(self._path.parent)
+        usage = shutil.disk_usage(self._path)
         if data and usage.total and usage.free < len(data) + RESERVED_BYTES:  # ramfs reports no size.
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         self._append(data)

@@ -15,6 +15,8 @@ import time
 from pathlib import Path
 from typing import Final
 
+from crdkit.system import streams
+
 PARENT_VARIABLE: Final = "CRDKIT_ENVTEST_PARENT"
 """The ID of the test process. The shell script records it, since the process may exit while Python starts."""
 LOG_VARIABLE: Final = "CRDKIT_ENVTEST_LOG"
@@ -54,7 +56,7 @@ class StandIn:
         sys.stderr.write(line)
         if self._log is not None:
             with contextlib.suppress(OSError):  # A full disk must not fail the request that has caused the message.
-                os.write(self._log, line.encode(errors="replace"))
+                streams.write_lines(self._log, line.encode(errors="replace"))
             return
         for path in ("/dev/tty", f"/proc/{self._parent}/fd/2"):
             with (
