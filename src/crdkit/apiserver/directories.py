@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -28,15 +30,35 @@ HOSTS_FILE: Final = "hosts.json"
 """The host names and addresses in the serving certificate."""
 
 
+class NoHomeDirectory(OSError):
+    """The user has neither ``HOME`` nor an entry in passwd, as is common in containers."""
+
+
+def home_directory() -> Path | None:
+    """Return the user's home directory, which need not exist, or None if the user has none."""
+    try:
+        return Path.home()
+    except RuntimeError:
+        return None
+
+
 def default_data_directory() -> Path:
-    """Return the user's data directory for crdkit: on Linux, ``~/.local/share/crdkit``."""
+    """Return the user's data directory for crdkit: on Linux, ``~/.local/share/crdkit``. Raises `NoHomeDirectory`."""
     import platformdirs  # noqa: PLC0415 (start-up time)
 
-    return platformdirs.user_data_path("crdkit", appauthor=False)
+    return _user_directory(platformdirs.user_data_path, "pass --data-dir, or set HOME")
 
 
 def default_cache_directory() -> Path:
-    """Return the user's cache directory for crdkit: on Linux, ``~/.cache/crdkit``."""
+    """Return the user's cache directory for crdkit: on Linux, ``~/.cache/crdkit``. Raises `NoHomeDirectory`."""
     import platformdirs  # noqa: PLC0415 (start-up time)
 
-    return platformdirs.user_cache_path("crdkit", appauthor=False)
+    return _user_directory(platformdirs.user_cache_path, "set HOME or XDG_CACHE_HOME")
+
+
+def _user_directory(find: Callable[..., Path], remedy: str) -> Path:
+    with suppress(RuntimeError):  # Older releases of platformdirs leave the tilde instead.
+        path = find("crdkit", appauthor=False)
+        if path.parts[0] != "~":
+            return path
+    raise NoHomeDirectory(f"there is no home directory: {remedy}")

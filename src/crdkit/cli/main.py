@@ -16,7 +16,7 @@ import click
 from click.shell_completion import CompletionItem
 
 from crdkit.checkers.report import escaping
-from crdkit.cli import options
+from crdkit.cli import options, standard_streams
 
 _EXIT_SECONDS: Final = 2.0
 SECTIONS: Final = {
@@ -106,7 +106,8 @@ class _LazyGroup(click.Group):
         sys.excepthook = _print_traceback
         self._is_interrupted = False
         try:
-            return super().__call__(*args, **kwargs)
+            with standard_streams.guarded():
+                return super().__call__(*args, **kwargs)
         finally:
             if self._is_interrupted:  # Python would wait for the threads that are still computing.
                 timer = threading.Timer(_EXIT_SECONDS, os._exit, [1])

@@ -3,6 +3,7 @@
 # ruff: noqa: PLC0415 (--help must not import the server)
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial, wraps
@@ -15,18 +16,32 @@ from click.shell_completion import CompletionItem
 
 from crdkit.apimachinery.meta.paths import parse as parse_path
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
-from crdkit.apiserver.directories import STORE, default_data_directory
+from crdkit.apiserver.directories import STORE, NoHomeDirectory, default_data_directory
 from crdkit.checkers.report import escaping
 from crdkit.options import syntax
 from crdkit.options.declarations import OPTIONS, Option
 from crdkit.options.syntax import Syntax
+from crdkit.system import streams
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _Parsed = TypeVar("_Parsed")
 
 
+class _OutputFile(click.Path):
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Path:
+        super().convert(value, param, ctx)
+        path = syntax.output_path(value)
+        if (descriptor := streams.named_descriptor(path)) is not None:
+            try:
+                os.fstat(descriptor)  # Later, a file that crdkit has opened, such as the database, may have the number.
+            except OSError as error:
+                self.fail(f"{path}: {error.strerror}", param, ctx)
+        return path
+
+
 INPUT_FILE: Final = click.Path(exists=True, dir_okay=False, path_type=Path)
 FILE: Final = click.Path(dir_okay=False, path_type=Path)
+OUTPUT_FILE: Final = _OutputFile(dir_okay=False, readable=False)
 """The type of a file name that need not exist yet."""
 DIRECTORY: Final = click.Path(file_okay=False, path_type=Path)
 _GENERAL: Final = "Options"
@@ -213,7 +228,10 @@ class _DataDirOption(ListedOption):
     """The ``--data-dir`` option. To keep start-up fast, the default in its help text is looked up only on demand."""
 
     def get_help_record(self, ctx: click.Context) -> tuple[str, str] | None:
-        self.help = f"{OPTIONS['data_dir'].help}  [default: {default_data_directory()}]"
+        try:
+            self.help = f"{OPTIONS['data_dir'].help}  [default: {default_data_directory()}]"
+        except NoHomeDirectory:
+            self.help = f"{OPTIONS['data_dir'].help}  [default: none, since there is no home directory]"
         return super().get_help_record(ctx)
 
 
@@ -249,7 +267,7 @@ def _check_file(check: Callable[[Path], None], ctx: click.Context, _param: objec
 
 _VERSION_HELP: Final = f"{OPTIONS['kube_version'].help} crdkit knows {SUPPORTED[0]} to {SUPPORTED[-1]}."
 _VERSION: Final = _Version(syntax.VERSION._replace(parse=partial(KubeVersion.parse, warn=_warn)))
-_PATHS: Final = {"input": INPUT_FILE, "output": FILE, "directory": DIRECTORY}
+_PATHS: Final = {"input": INPUT_FILE, "output": OUTPUT_FILE, "directory": DIRECTORY}
 _ADDITIONS: Final[dict[str, dict[str, Any]]] = {
     "kube_version": {"type": _VERSION, "default": str(DEFAULT), "show_default": True, "help": _VERSION_HELP},
     "data_dir": {"cls": _DataDirOption},
@@ -333,7 +351,10 @@ verbose: Final = click.option("-v", "--verbose", is_flag=True, help="List what w
 
 def store_directory(data_dir: Path | None) -> Path:
     """Return the database directory inside the given or the default data directory."""
-    return (data_dir or default_data_directory()) / STORE
+    try:
+        return (data_dir or default_data_directory()) / STORE
+    except NoHomeDirectory as error:
+        raise click.ClickException(str(error)) from error
 
 
 def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], values: Sequence[str]) -> _Parsed:

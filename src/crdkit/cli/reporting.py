@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import io
 import shutil
 import sys
 import time
@@ -23,15 +22,15 @@ from crdkit.checkers.report import baseline, escaping, formats
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.cli import options
-from crdkit.system import SYSTEM, own_files
+from crdkit.cli import options, standard_streams
+from crdkit.system import SYSTEM, own_files, streams
 
 PROGRESS_DELAY_SECONDS: Final = 1.0
 """How long a command runs before it shows its progress."""
 _REFRESH_SECONDS: Final = 0.1
 LOG_SECONDS: Final = 15.0
 """The time between two lines of progress in a log."""
-EXIT_CANNOT_RUN: Final = 2
+EXIT_CANNOT_RUN: Final = standard_streams.EXIT_CANNOT_RUN
 _UNCHECKED: Final = "unchecked"
 
 
@@ -59,21 +58,12 @@ def echo(line: str) -> None:
 
 def write(output: str, *, err: bool = False, newline: bool = True) -> None:
     """Print output as it is. It must come from a function in `escaping`, or be the data that a command produces."""
-    try:
-        click.echo(output, err=err, nl=newline)  # noqa: TID251 (the one place that prints)
-    except OSError:
-        if not err:  # Standard error on a full disk must not change the result, and there is nowhere to report it.
-            raise
+    click.echo(output, err=err, nl=newline)  # noqa: TID251 (the one place that prints)
 
 
 def exit_with(status: int) -> NoReturn:
     """Exit with the status of the user's command, even if standard error cannot be written."""
-    try:
-        if sys.stderr:  # It is None if the descriptor was closed.
-            sys.stderr.flush()
-    except OSError:
-        sys.stderr = io.StringIO()  # Python would try again, and exit with 120.
-    sys.exit(status)
+    raise standard_streams.CommandExit(status)
 
 
 @contextmanager
@@ -170,11 +160,11 @@ class BaselineFiles:
         if path is None:
             return None
         try:
-            if files.has_link(path):
+            if files.has_link(path) and streams.named_descriptor(path) is None:
                 files.Checkout.around(path).check(path)
             data = baseline.encode(findings) if self.write else documents.read_bytes(str(path))
             if self.write:
-                own_files.write(path, data, baseline.SIGNATURE, own_files.PUBLIC)
+                own_files.write_output(path, data, baseline.SIGNATURE, own_files.PUBLIC)
             return baseline.Baseline(data)
         except OSError as error:
             fail(f"{path}: {error.strerror}")
@@ -210,7 +200,7 @@ def _baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
     @click.option("--baseline", type=options.FILE, help="Hide the known findings that are listed in this file.")
     @click.option(
-        "--write-baseline", type=options.FILE, help="Write all current findings to this file, for --baseline."
+        "--write-baseline", type=options.OUTPUT_FILE, help="Write all current findings to this file, for --baseline."
     )
     @wraps(command)
     def wrapper(*, baseline: Path | None, write_baseline: Path | None, **values: Any) -> Any:

@@ -6,6 +6,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import gc
+import os
 import tempfile
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -16,7 +17,7 @@ from typing import TYPE_CHECKING, Final, cast
 import click
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apiserver.directories import ADMIN_TOKEN, CERTIFICATES, default_data_directory
+from crdkit.apiserver.directories import ADMIN_TOKEN, CERTIFICATES, NoHomeDirectory, default_data_directory
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.trace.entries import AnyEntry, Category, Note
 from crdkit.checkers.report import escaping
@@ -47,7 +48,7 @@ def configured(flags: Options, kube: KubeVersion, *, temporary: bool = False) ->
     if flags["port"] is None:
         flags["port"] = 0 if temporary else DEFAULT_PORT
     with _reporting_errors(f"{flags['host']}:{flags['port']}"):
-        if temporary and not flags["data_dir"]:
+        if not flags["data_dir"] and (temporary or (flags["memory"] and not _has_default_directory())):
             flags["memory"] = True
             # The context releases the directory's lock first. Windows cannot delete a file that is open.
             directory = Path(click.get_current_context().with_resource(tempfile.TemporaryDirectory(prefix="crdkit-")))
@@ -55,6 +56,16 @@ def configured(flags: Options, kube: KubeVersion, *, temporary: bool = False) ->
             directory = flags["data_dir"] or default_data_directory() / ("memory" if flags["memory"] else "")
         with _settings(flags, kube, directory.absolute()) as settings:
             yield settings
+
+
+def _has_default_directory() -> bool:
+    """Return whether a server that stores objects in memory can keep its other files in the user's data directory."""
+    try:
+        directory = default_data_directory() / "memory"
+        directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+    except OSError:
+        return False
+    return os.access(directory, os.W_OK)
 
 
 @contextlib.contextmanager
@@ -125,7 +136,7 @@ def _reporting_errors(host_port: str) -> Iterator[None]:
         yield
     except DirectoryInUse as error:
         raise click.ClickException(f"{error}; choose another with --data-dir") from error
-    except StorageError as error:
+    except (StorageError, NoHomeDirectory) as error:
         raise click.ClickException(str(error)) from error
     except OSError as error:
         if error.filename:

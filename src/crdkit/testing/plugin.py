@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Final
 import pytest
 
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions, options_of
+from crdkit.options.syntax import output_path
 
 if TYPE_CHECKING:
     from crdkit.testing.reports import TestTrace  # noqa: F401 (the type of a stash key)
@@ -347,7 +348,7 @@ def _identity(path: Path) -> tuple[int, int] | None:
 
 def _chosen_trace_file(config: pytest.Config) -> Path | None:
     if path := config.getoption("crdkit_trace_file"):
-        return config.invocation_params.dir / str(path)
+        return config.invocation_params.dir / output_path(path)
     configured: Path | None = _read_setting(config, OPTIONS["trace_file"])
     return configured
 

@@ -117,10 +117,11 @@ class TestTrace:
         logs = files.save_logs(directory, capture.logs) or files.log_location(directory, capture.logs)
         return [*logs, files.location(self._path, self._title)]
 
-    def _log_directory(self) -> Path:
+    def _log_directory(self) -> Path | None:
         readable = re.sub(r"[^\w.-]+", "-", self._title, flags=re.ASCII)[-_MAX_NAME_LENGTH:]
         digest = hashlib.sha256(self._title.encode(errors="replace")).hexdigest()[:8]
-        return files.log_directory(self._path) / f"{readable}-{digest}"
+        root = files.log_directory(self._path)
+        return root / f"{readable}-{digest}" if root else None
 
 
 def _failure(excinfo: pytest.ExceptionInfo[BaseException], test_file: Path) -> Failure:

@@ -28,11 +28,10 @@ def test_only_an_earlier_trace_is_replaced(tmp_path: Path) -> None:
     files.replace(trace)
     assert (list(tmp_path.iterdir()), reading.read(trace)) == ([trace], [])
     trace.write_text("kind: Pod")
-    for path in (trace, Path(os.devnull)) if os.name == "posix" else (trace,):
-        with pytest.raises(ValueError, match="crdkit did not create it"):
-            files.check(path)
-        with pytest.raises(FileExistsError):
-            files.append(path, SECTION)
+    with pytest.raises(ValueError, match="crdkit did not create it"):
+        files.check(trace)
+    with pytest.raises(FileExistsError):
+        files.append(trace, SECTION)
     assert trace.read_text() == "kind: Pod"
 
 

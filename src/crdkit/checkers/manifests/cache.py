@@ -14,6 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from crdkit.apiserver.directories import NoHomeDirectory, default_cache_directory
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.system import SYSTEM, own_files
@@ -67,15 +68,7 @@ class Cache:
     """
 
     def __init__(self, checkouts: Iterable[Path] = ()) -> None:
-        import platformdirs  # noqa: PLC0415 (start-up time)
-
-        self.root = platformdirs.user_cache_path("crdkit", appauthor=False)
-        if (
-            _is_in_checkout(self.root, checkouts)
-            or not _make_directory(self.root)
-            or SYSTEM.is_shared_directory(self.root)
-        ):
-            self.root = Path(_temporary_directory().name)
+        self.root = _user_directory(checkouts) or Path(_temporary_directory().name)
 
     def path(self, section: str, *key: bytes) -> Path:
         """Return the path for a key in the subdirectory ``section``, and create that subdirectory."""
@@ -142,6 +135,17 @@ def _write(path: Path, content: bytes) -> None:
     """Replace a cache file atomically. If it cannot be written, the next run repeats the work."""
     with contextlib.suppress(OSError):
         own_files.write(path, content, own_files.ANY)
+
+
+def _user_directory(checkouts: Iterable[Path]) -> Path | None:
+    """Return the user's cache directory, if there is one that can be written and trusted."""
+    try:
+        root = default_cache_directory()
+    except NoHomeDirectory:
+        return None
+    if _is_in_checkout(root, checkouts) or not _make_directory(root) or SYSTEM.is_shared_directory(root):
+        return None
+    return root
 
 
 def _is_in_checkout(directory: Path, checkouts: Iterable[Path]) -> bool:

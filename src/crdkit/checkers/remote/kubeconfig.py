@@ -15,6 +15,7 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.gocompat.yaml import YamlError
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiserver.directories import home_directory
 
 _EXEC_GROUP: Final = "client.authentication.k8s.io"
 _EXEC_VERSIONS: Final = (f"{_EXEC_GROUP}/v1", f"{_EXEC_GROUP}/v1beta1")
@@ -127,9 +128,14 @@ def default_paths() -> list[Path]:
     """Return the kubeconfig files to read: the existing ones in ``KUBECONFIG``, or by default ``~/.kube/config``.
 
     If ``KUBECONFIG`` lists only missing files, the first is returned, so that reading it reports the mistake.
+    Raises `ConfigError` if there is nowhere to look.
     """
     paths = [Path(part) for part in os.environ.get("KUBECONFIG", "").split(os.pathsep) if part]
-    return [path for path in paths if path.exists()] or paths[:1] or [Path.home() / ".kube" / "config"]
+    if paths:
+        return [path for path in paths if path.exists()] or paths[:1]
+    if home := home_directory():
+        return [home / ".kube" / "config"]
+    raise ConfigError("there is no home directory with a kubeconfig: set KUBECONFIG")
 
 
 def load_context(paths: Sequence[Path], context_name: str | None = None) -> Context:

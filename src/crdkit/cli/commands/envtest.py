@@ -13,6 +13,7 @@ from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.directories import default_cache_directory
 from crdkit.cli import options, reporting, server_options
 from crdkit.options.declarations import OPTIONS, EntryPoint, options_of
+from crdkit.options.syntax import output_path
 from crdkit.testing.envtest import project_version
 
 _OWN_FLAGS: Final = ("--path", "--allow-unused")
@@ -111,7 +112,7 @@ def _server_arguments(arguments: Sequence[str]) -> Iterator[str]:
 
     File names are made absolute, since Go runs each package's tests in its own directory.
     """
-    names = {option.flag for option in OPTIONS.values() if option.syntax.path}
+    names = {option.flag: option.syntax.path for option in OPTIONS.values() if option.syntax.path}
     remaining = iter(arguments)
     for argument in remaining:
         name, equals, value = argument.partition("=")
@@ -119,6 +120,7 @@ def _server_arguments(arguments: Sequence[str]) -> Iterator[str]:
             if not equals:
                 next(remaining)
         elif name in names:
-            yield f"{name}={Path(value if equals else next(remaining)).absolute()}"
+            to_path = output_path if names[name] == "output" else Path
+            yield f"{name}={to_path(value if equals else next(remaining)).absolute()}"
         else:
             yield argument

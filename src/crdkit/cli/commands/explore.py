@@ -165,6 +165,9 @@ def _save_trace(report: ExplorationReport) -> str:
     if not (report.findings or report.reference.is_broken):
         return ""
     path = files.default_path(time.time(), os.getpid())
+    if path == files.NOWHERE:
+        reporting.warn(files.location(path))
+        return ""
     try:
         report.save_trace(path)
     except OSError as error:

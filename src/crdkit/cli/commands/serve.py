@@ -17,7 +17,7 @@ from crdkit.apiserver.directories import ADMIN_TOKEN
 from crdkit.cli import options, serving
 from crdkit.cli.server_options import server_options
 from crdkit.options.declarations import EntryPoint, Options
-from crdkit.system import SYSTEM, own_files
+from crdkit.system import SYSTEM, own_files, streams
 
 if TYPE_CHECKING:
     from crdkit.apiserver.run import Address
@@ -38,7 +38,9 @@ _EXAMPLES: Final = options.examples(
     cls=options.Command, common="--port --memory --data-dir --simulate --kube-version --ui", epilog=_EXAMPLES
 )
 @options.output("json")
-@click.option("--ready-file", type=options.FILE, help="Write the JSON output to this file when the server is ready.")
+@click.option(
+    "--ready-file", type=options.OUTPUT_FILE, help="Write the JSON output to this file when the server is ready."
+)
 @server_options(EntryPoint.SERVE)
 def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file: Path | None) -> None:
     """Run a Kubernetes API server for kubectl and operators, with CRDs and the built-in kinds.
@@ -60,12 +62,12 @@ def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file:
 
         def announce(address: Address) -> None:
             line = _details(address, console)
-            click.echo(line if output == "json" else describe(address, settings, console))
+            click.echo(line if output == "json" else describe(address, settings, console), err=is_envtest)
             if is_envtest and console:  # envtest discards the output above.
                 report(f"Console: {console.sign_in_url()}")
             if ready_file is not None:
                 content = f"{line}\n".encode()
-                own_files.write(ready_file, content, _READY_FILE)
+                own_files.write_output(ready_file, content, _READY_FILE)
                 cleanup.callback(_remove_ready_file, ready_file, content)
 
         has_trace = console or (is_envtest and flags["trace_file"])
@@ -77,10 +79,10 @@ def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file:
 
 
 def _check_ready_file(path: Path) -> None:
-    if not path.parent.is_dir():
+    if not (path.parent.is_dir() or streams.is_stream(path)):
         raise click.BadParameter(f"directory {path.parent} does not exist", param_hint="--ready-file")
     try:
-        own_files.check(path, _READY_FILE)
+        own_files.check_output(path, _READY_FILE)
     except OSError as error:
         raise click.BadParameter(f"{path}: {error.strerror}", param_hint="--ready-file") from error
 
@@ -88,7 +90,7 @@ def _check_ready_file(path: Path) -> None:
 def _remove_ready_file(path: Path, content: bytes) -> None:
     """Delete the ready file, unless another server has replaced it."""
     with contextlib.suppress(OSError):
-        if path.is_file() and path.read_bytes() == content:
+        if path.is_file() and not streams.is_stream(path) and path.read_bytes() == content:
             own_files.remove(path, _READY_FILE)
 
 

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Final
 
-from crdkit.apiserver.directories import default_cache_directory
+from crdkit.apiserver.directories import NoHomeDirectory, default_cache_directory
 from crdkit.apiserver.observability.trace_format import HEADER, SIGNATURE
-from crdkit.system import own_files
+from crdkit.system import own_files, streams
 
 KEPT_RUNS: Final = 20
 """How many of the latest runs keep their files in the cache directory."""
@@ -24,21 +24,30 @@ _MAX_LIST_BYTES: Final = 1024 * 1024
 _LOGS: Final = ".logs"
 _LOG_LIST: Final = ".crdkit-logs"
 """The file in a directory of logs that names those which crdkit has written. A log has no signature of its own."""
+NOWHERE: Final = Path(os.devnull)
+"""The default path of a trace for a user without a cache directory."""
+_streams: Final[dict[Path, streams.Stream | OSError]] = {}
+"""The streams that have a trace's header, or why they do not. They stay open, or the reader of a pipe would leave."""
 
 
 def default_path(started: float, process: int) -> Path:
     """Return the path in the user's cache directory for the trace of a run, given its Unix time and its process ID."""
-    return _default_directory() / f"{time.strftime('%Y%m%d-%H%M%S', time.localtime(started))}-{process}.jsonl"
+    name = f"{time.strftime('%Y%m%d-%H%M%S', time.localtime(started))}-{process}.jsonl"
+    directory = _default_directory()
+    return directory / name if directory else NOWHERE
 
 
-def _default_directory() -> Path:
-    return default_cache_directory() / "traces"
+def _default_directory() -> Path | None:
+    try:
+        return default_cache_directory() / "traces"
+    except NoHomeDirectory:
+        return None
 
 
 def check(path: Path) -> None:
     """Raise `ValueError` if there is something other than an earlier trace at the path for a trace."""
     try:
-        own_files.check(path, SIGNATURE)
+        own_files.check_output(path, SIGNATURE)
     except FileExistsError as error:
         raise ValueError(f"{path}: {error.strerror}") from error
     except OSError:
@@ -47,22 +56,26 @@ def check(path: Path) -> None:
 
 def replace(path: Path, lines: Iterable[bytes] = ()) -> None:
     """Replace an earlier trace by one with some lines, and then delete the earlier logs. Raises `OSError`."""
+    if streams.is_stream(path):
+        _append_to_stream(path, b"".join(lines))
+        return
     own_files.write(path, [HEADER, *lines], SIGNATURE)
     remove_logs(path)
 
 
 def remove_logs(path: Path) -> None:
     """Delete the logs that crdkit has saved beside a trace, and the directories that are then empty."""
-    if os.path.islink(log_directory(path)):  # noqa: PTH114 (see append)
+    root = log_directory(path)
+    if root is None or os.path.islink(root):  # noqa: PTH114 (see append)
         return
-    for directory, _, names in os.walk(log_directory(path), topdown=False):  # This follows no link.
+    for directory, _, names in os.walk(root, topdown=False):  # This follows no link.
         with contextlib.suppress(OSError):  # The directory is not crdkit's, or has more than its logs.
             if _LOG_LIST in names:
                 listed = _listed_logs(Path(directory))
                 for name in listed.intersection(names):
                     own_files.remove(Path(directory, name), own_files.ANY)
                 own_files.remove(Path(directory, _LOG_LIST), own_files.ANY)
-            if _LOG_LIST in names or Path(directory) == log_directory(path):
+            if _LOG_LIST in names or Path(directory) == root:
                 os.rmdir(directory)  # noqa: PTH106
 
 
@@ -79,6 +92,9 @@ def append(path: Path, lines: Iterable[bytes], *, limit: int = MAX_FILE_BYTES) -
     Raises `OSError`, also if the file already has ``limit`` bytes.
     """
     data = b"".join(lines)
+    if streams.is_stream(path):
+        _append_to_stream(path, data)
+        return
     # The mocks of a failed test are still active, and tests of operators often replace open() and Path's methods.
     flags = os.O_WRONLY | os.O_APPEND | own_files.NO_FOLLOW
     own_files.check(path, SIGNATURE)
@@ -96,13 +112,28 @@ def append(path: Path, lines: Iterable[bytes], *, limit: int = MAX_FILE_BYTES) -
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
 
+def _append_to_stream(path: Path, data: bytes) -> None:
+    if not data:
+        return
+    if path not in _streams:
+        try:
+            _streams[path] = streams.Stream(path)
+        except OSError as error:  # Each test would wait for the reader of a pipe again.
+            _streams[path] = error
+        data = HEADER + data
+    stream = _streams[path]
+    if isinstance(stream, OSError):
+        raise stream
+    stream.write(data)
+
+
 def _create(path: Path, flags: int) -> None:
     """Create a trace without sections, unless another process is quicker. No process sees it without its header."""
     path.parent.mkdir(parents=True, exist_ok=True)
     temporary = path.with_name(f".{path.name}.{os.getpid()}.new")
     try:
         with io.FileIO(os.open(temporary, flags | os.O_CREAT | os.O_EXCL, 0o600), "a") as file:
-            file.write(HEADER)
+            streams.write_lines(file.fileno(), HEADER)
         with contextlib.suppress(FileExistsError):
             path.hardlink_to(temporary)
     finally:
@@ -113,14 +144,14 @@ def _create(path: Path, flags: int) -> None:
             remove_logs(old)
 
 
-def log_directory(path: Path) -> Path:
-    """Return the directory for the logs that belong to a trace."""
-    return path.with_name(path.name + _LOGS)
+def log_directory(path: Path) -> Path | None:
+    """Return the directory for the logs that belong to a trace. A stream has none."""
+    return None if streams.is_stream(path) else path.with_name(path.name + _LOGS)
 
 
-def save_logs(directory: Path, logs: Mapping[str, bytes]) -> list[str]:
+def save_logs(directory: Path | None, logs: Mapping[str, bytes]) -> list[str]:
     """Write logs to a `log_directory` or to one in it, and return a line that says why if that fails."""
-    if not logs:
+    if not logs or directory is None:
         return []
     root = directory if directory.name.endswith(_LOGS) else directory.parent
     try:
@@ -136,8 +167,10 @@ def save_logs(directory: Path, logs: Mapping[str, bytes]) -> list[str]:
     return []
 
 
-def log_location(directory: Path, logs: Mapping[str, bytes]) -> list[str]:
+def log_location(directory: Path | None, logs: Mapping[str, bytes]) -> list[str]:
     """Return the line of a summary that says where the saved logs are, if there are any."""
+    if directory is None:
+        return []
     if len(logs) == 1:
         return [f"Log: {directory / next(iter(logs))}"]
     return [f"Logs of {len(logs)} programs: {directory}"] if logs else []
@@ -145,6 +178,10 @@ def log_location(directory: Path, logs: Mapping[str, bytes]) -> list[str]:
 
 def location(path: Path, test: str = "") -> str:
     """Return the line of a summary that says how to open a trace, or the section of one ``test`` in it."""
+    if path == NOWHERE:
+        return "Trace: not kept. It needs a trace file, or a cache directory from HOME or XDG_CACHE_HOME."
+    if streams.is_stream(path):
+        return f"Trace: written to {path}"
     options = ["--test", test] if test else []
     return f"Trace: crdkit ui {shlex.join([str(path), *options])}"
 

@@ -53,7 +53,7 @@ def schema(*, paths: tuple[str, ...], reading: ReadOptions, output_dir: Path, **
     try:
         for name, content in schemas.items():
             data = f"{json.dumps(content, indent=2)}\n".encode()
-            own_files.write(own_files.below(output_dir, name), data, editor_schemas.SIGNATURE, own_files.PUBLIC)
+            own_files.write_output(own_files.below(output_dir, name), data, editor_schemas.SIGNATURE, own_files.PUBLIC)
     except OSError as error:
         reporting.fail(f"cannot write {error.filename}: {error.strerror}")
     reporting.echo(f"Wrote {counted(len(schemas), 'schema')} to {output_dir}")

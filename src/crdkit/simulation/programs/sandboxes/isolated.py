@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -13,6 +14,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver import directories
 from crdkit.simulation.programs.containers.output import SEARCHED_BYTES
 from crdkit.simulation.programs.containers.process import Launch
 from crdkit.simulation.programs.network import resolver_files
@@ -146,8 +148,12 @@ def _write_system_files(directory: Path, files: Mapping[str, str]) -> list[Mount
 
 
 def _empty_directories(volumes: Sequence[Mount]) -> list[str]:
-    own_clusters = Path.home() / ".kube"  # Java finds these, whatever HOME says.
-    if own_clusters.is_dir() and not any(own_clusters.is_relative_to(mount.target) for mount in volumes):
+    home = directories.home_directory()
+    if home is None:
+        return [_HOME]
+    own_clusters = home / ".kube"  # Java finds these, whatever HOME says.
+    is_covered = any(own_clusters.is_relative_to(mount.target) for mount in volumes)
+    if os.path.isdir(own_clusters) and not is_covered:  # noqa: PTH112 (HOME may be another user's)
         return [_HOME, str(own_clusters)]
     return [_HOME]
 

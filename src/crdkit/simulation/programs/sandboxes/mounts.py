@@ -10,6 +10,7 @@ from pathlib import Path, PurePosixPath
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver import directories
 from crdkit.simulation.programs.sandboxes.variables import expand
 from crdkit.simulation.programs.sandboxes.volumes import Volume, inside
 from crdkit.simulation.supervision.pinning import create_directories
@@ -88,7 +89,10 @@ def _is_path(word: str) -> bool:
 def shared_directories() -> list[str]:
     """Return crdkit's working directory, in which programs may write, unless it holds more than a project."""
     directory = Path.cwd()
-    general = [Path(name).resolve() for name in (Path.home(), *TEMPORARY_DIRECTORIES, *_SYSTEM_DIRECTORIES)]
+    general = [
+        Path(name).resolve()
+        for name in (directories.home_directory() or "/", *TEMPORARY_DIRECTORIES, *_SYSTEM_DIRECTORIES)
+    ]
     if any(path.is_relative_to(directory) for path in general):
         return []
     return [str(directory)]

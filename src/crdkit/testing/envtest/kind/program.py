@@ -17,7 +17,7 @@ DEFAULT_NAME: Final = "kind"
 ADMIN_KUBECONFIG: Final = "admin.conf"
 CLUSTER_NAME_FILE: Final = "cluster"
 """The file with the name of the cluster. It is empty until a cluster is created, and absent after a deletion."""
-_OWN_KUBECONFIG: Final = Path("~/.kube/config").expanduser().resolve()
+_OWN_KUBECONFIG: Final = Path(os.path.expanduser("~/.kube/config")).resolve()  # noqa: PTH111 (needs no home)
 _SWITCHES: Final = ("--all -A", "--quiet -q", "--retain", "--internal", "--version")
 
 
@@ -31,7 +31,7 @@ def add_context(directory: Path, name: str, path: Path) -> None:
     if path.resolve() == _OWN_KUBECONFIG:
         raise ValueError(f"{path} is never changed: set KUBECONFIG or --kubeconfig to another file")
     config = merged(path, _kubeconfig(directory, name))
-    own_files.write(path, json.encode(config), own_files.ANY)
+    own_files.write_output(path, json.encode(config), own_files.ANY)
 
 
 def _kubeconfig(directory: Path, name: str) -> JsonObject:
