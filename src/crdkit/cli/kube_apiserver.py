@@ -10,6 +10,7 @@ from tempfile import TemporaryDirectory
 import click
 
 from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.cli import standard_streams
 from crdkit.cli.commands.serve import serve
 from crdkit.options.declarations import OPTIONS
 from crdkit.options.syntax import split_lists
@@ -41,11 +42,13 @@ def _serve(kube: KubeVersion, user_options: Sequence[str], suite_arguments: Sequ
     def ignore(flag: str) -> None:
         stand_in.report(f"ignoring unsupported flag {flag}")
 
+    etcd_servers = split_lists(flags.pop("etcd-servers", []))
+    try:
+        translated = list(apiserver_flags.translate(flags, ignore))
+    except ValueError as error:
+        raise click.ClickException(str(error)) from error
     with ExitStack() as cleanup:
-        suite_options = [
-            *_storage_options(split_lists(flags.pop("etcd-servers", [])), cleanup),
-            *apiserver_flags.translate(flags, ignore),
-        ]
+        suite_options = [*_storage_options(etcd_servers, cleanup), *translated]
         options = [*_usable_options(suite_options, user_options, stand_in), *user_options]
         if trace_file := stand_in.trace_file():
             options.append(f"--trace-file={trace_file}")
@@ -80,4 +83,5 @@ def _storage_options(etcd_servers: list[str], cleanup: ExitStack) -> list[str]:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    with standard_streams.guarded():
+        main(sys.argv[1:])

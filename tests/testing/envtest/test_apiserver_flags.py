@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
+from crdkit.apiserver.resources.admission_plugins.plugins import IMPLEMENTED
 from crdkit.testing.envtest import apiserver_flags, go_flags
 
 
@@ -21,6 +24,9 @@ def translate(command_line: str) -> tuple[list[str], list[str]]:
         ("--token-auth-file=a=b.csv", "--token-file=a=b.csv"),
         ("--allow-privileged --v 2", "--allow-privileged=true"),
         ("--authorization-mode=RBAC,AlwaysAllow", "--authorization-mode=AlwaysAllow"),
+        ("--audit-log-path -", "--audit-log-path=-"),
+        ("--emulated-version=1.33", "--kube-version=1.33"),
+        ("--emulated-version=kube=1.33", "--kube-version=1.33"),
         ("", "--allow-privileged=false"),
         ("", "--authorization-mode=AlwaysAllow"),
         ("--disable-admission-plugins=", "--enable-admission-plugins=ServiceAccount"),
@@ -32,7 +38,9 @@ def test_supported_flags_and_defaults(command_line: str, option: str) -> None:
     assert unsupported == []
 
 
-@pytest.mark.parametrize("flag", ["--max-requests-inflight=800", "-v=4", "--anonymous-auth", "--feature-gates="])
+@pytest.mark.parametrize(
+    "flag", ["--max-requests-inflight=800", "-v=4", "--anonymous-auth", "--anonymous-auth=1", "--feature-gates="]
+)
 def test_flags_without_effect_are_dropped_silently(flag: str) -> None:
     assert translate(flag) == translate("")
 
@@ -41,7 +49,6 @@ def test_flags_without_effect_are_dropped_silently(flag: str) -> None:
     "flag",
     [
         "--anonymous-auth=false",
-        "--audit-log-path=-",
         "--enable-admission-plugins=ImagePolicyWebhook",
         "--never-heard-of=true",
     ],
@@ -61,3 +68,47 @@ def test_audit_flags_and_optional_plugins_apply() -> None:
     options, unsupported = translate(" ".join([*flags, "--audit-log-format=json", "--audit-log-maxage=0"]))
     assert set(flags) <= set(options)
     assert unsupported == []
+
+
+def plugins(options: list[str], switch: str) -> set[str]:
+    return {option.partition("=")[2] for option in options if option.startswith(f"--{switch}-admission-plugins=")}
+
+
+@pytest.mark.parametrize("names", ["", "AlwaysAdmit", "ServiceAccount,LimitRanger", "ValidatingAdmissionWebhook"])
+def test_admission_control_names_all_plugins_that_run(names: str) -> None:
+    options, unsupported = translate(f"--admission-control={names}")
+    named = set(filter(None, names.split(",")))
+    assert (plugins(options, "enable"), plugins(options, "disable"), unsupported) == (named, IMPLEMENTED - named, [])
+
+
+def test_admission_control_can_be_repeated_and_reports_a_missing_plugin() -> None:
+    options, unsupported = translate("--admission-control=Priority,AlwaysDeny --admission-control=LimitRanger")
+    assert plugins(options, "enable") == {"Priority", "LimitRanger"}
+    assert unsupported == ["--enable-admission-plugins=AlwaysDeny"]
+
+
+def test_authorization_config_selects_the_mode(tmp_path: Path) -> None:
+    path = tmp_path / "config.yaml"
+    path.write_text("authorizers: [{type: Node, name: node}, {type: RBAC, name: rbac}]")
+    assert translate(f"--authorization-config={path}") == translate("--authorization-mode=Node,RBAC")
+    path.write_text("authorizers: []")
+    with pytest.raises(ValueError, match="needs a list of authorizers"):
+        translate(f"--authorization-config={path}")
+
+
+@pytest.mark.parametrize(
+    ("command_line", "message"),
+    [
+        ("--admission-control=Priority --enable-admission-plugins=LimitRanger", "mutually exclusive"),
+        ("--admission-control= --disable-admission-plugins=", "mutually exclusive"),
+        ("--admission-control=Foo", 'admission-control plugin "Foo" is unknown'),
+        ("--authorization-config=a --authorization-mode=RBAC", "can not be specified when --authorization-mode"),
+        ("--authorization-config=absent", "No such file"),
+        ("--emulated-version=1.33.2", "patch version not allowed, got: kube=1.33.2"),
+        ("--emulated-version=wardle=1.2", "component not registered: wardle"),
+        ("--emulated-version=1.32,kube=1.33", "duplicate version flag, kube=1.32 and kube=1.33"),
+    ],
+)
+def test_flags_with_which_kube_apiserver_does_not_start(command_line: str, message: str) -> None:
+    with pytest.raises(ValueError, match=message):
+        translate(command_line)

@@ -10,6 +10,7 @@ from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_na
 from crdkit.options.declarations import EntryPoint, Option, options_of
 from crdkit.options.syntax import BOOLEANS, FLAG, split_lists
 from crdkit.options.values import DEFAULT_OPTIONS
+from crdkit.testing.envtest import flag_aliases
 from crdkit.testing.envtest.go_flags import Flags
 
 _DEFAULTS: Final[Flags] = {
@@ -33,12 +34,18 @@ _IGNORED: Final = """
 """Flags for logging, performance and deployment, which are dropped without a warning."""
 _BUILT_IN: Final = {
     "audit-log-format": "json",
+    "audit-log-version": "audit.k8s.io/v1",
     "anonymous-auth": "true",
     "enable-garbage-collector": "true",
     "insecure-port": "0",
     "kubelet-preferred-address-types": "InternalIP",
 }
 """Flags that are dropped without a warning if they have these values, which match what crdkit always does."""
+_ALIASES: Final[Mapping[str, Callable[[Flags], Flags]]] = {
+    "admission-control": flag_aliases.admission_control,
+    "authorization-config": flag_aliases.authorization_config,
+}
+"""Flags that stand for others, each with a function that returns those."""
 _LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {
     "enable-admission-plugins": lambda names: check_plugin_names(DEFAULT_OPTIONS | {"enable_admission_plugins": names}),
     "disable-admission-plugins": lambda names: check_plugin_names(
@@ -52,8 +59,10 @@ def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator
     """Translate kube-apiserver flags into ``crdkit serve`` options.
 
     ``on_unsupported`` is called with each ``--flag=value`` that has no equivalent and might matter to a test.
+    Raises `ValueError` for flags with which kube-apiserver would not start.
     """
-    flags = _DEFAULTS | flags
+    flags = _DEFAULTS | _without_aliases(flags)
+    yield from flag_aliases.emulated_version(flags.pop("emulated-version", []))
     yield from _certificate_options(flags.pop("cert-dir", []))
     yield _authorization_option(split_lists(flags.pop("authorization-mode")), on_unsupported)
     if "ServiceAccount" not in split_lists(flags.get("disable-admission-plugins", [])):
@@ -62,8 +71,21 @@ def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator
         for value in split_lists(values) if name in _LIST_VALIDATORS else values:
             if _is_supported(name, value):
                 yield from _arguments(_SUPPORTED[name], value)
-            elif value and name not in _IGNORED.split() and value != _BUILT_IN.get(name):
+            elif value and name not in _IGNORED.split() and not _is_built_in(name, value):
                 on_unsupported(f"--{name}={value}")
+
+
+def _without_aliases(flags: Flags) -> Flags:
+    result = {name: values for name, values in flags.items() if name not in _ALIASES}
+    for name, rewrite in _ALIASES.items():
+        if name in flags:
+            result |= rewrite(flags)
+    return result
+
+
+def _is_built_in(name: str, value: str) -> bool:
+    built_in = _BUILT_IN.get(name)
+    return value == built_in or (built_in == "true" and BOOLEANS.get(value, False))
 
 
 def _arguments(option: Option, value: str) -> Iterator[str]:
@@ -78,8 +100,7 @@ def _arguments(option: Option, value: str) -> Iterator[str]:
 
 def _is_supported(name: str, value: str) -> bool:
     if name not in _LIST_VALIDATORS:
-        # An empty value leaves a flag unset, and "-" is an audit log on standard output.
-        return value not in ("", "-") and name in _SUPPORTED
+        return bool(value) and name in _SUPPORTED  # An empty value leaves a flag unset.
     try:
         _LIST_VALIDATORS[name]((value,))
     except ValueError:
