@@ -110,6 +110,12 @@ def test_a_ready_file_that_is_a_pipe() -> None:
     assert ("url" in json.loads(Path("read").read_text()), Path("out/pipe").is_fifo()) == (True, True)
 
 
+def test_a_server_prints_no_banner_among_audit_events() -> None:
+    os.mkfifo("out/pipe")
+    serve = f"{CRDKIT} serve --memory --port 0 --ready-file out/pipe --audit-log-path -"
+    assert shell(f"{serve} & cat out/pipe > read; kill $!; wait $!") == b""
+
+
 def test_a_descriptor_that_is_not_open_is_rejected() -> None:
     assert b"/dev/fd/9: Bad file descriptor" in shell(f"! {CRDKIT} run --trace-file /dev/fd/9 -- true 2>&1")
 

@@ -62,7 +62,10 @@ def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file:
 
         def announce(address: Address) -> None:
             line = _details(address, console)
-            click.echo(line if output == "json" else describe(address, settings, console), err=is_envtest)
+            if output == "json":
+                click.echo(line)
+            else:
+                click.echo(describe(address, settings, console), err=_has_data_on_standard_output(flags, ready_file))
             if is_envtest and console:  # envtest discards the output above.
                 report(f"Console: {console.sign_in_url()}")
             if ready_file is not None:
@@ -76,6 +79,12 @@ def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file:
             announce,
             console.serve if console else None,
         )
+
+
+def _has_data_on_standard_output(flags: Options, ready_file: Path | None) -> bool:
+    """Return whether standard output gets lines of JSON, among which a message for people would be out of place."""
+    paths = (flags["audit_log_path"], flags["trace_file"], ready_file)
+    return any(streams.named_descriptor(Path(path)) == 1 for path in paths if path)
 
 
 def _check_ready_file(path: Path) -> None:
