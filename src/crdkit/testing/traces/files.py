@@ -39,7 +39,7 @@ def default_path(started: float, process: int) -> Path:
 
 def _default_directory() -> Path | None:
     try:
-        return default_cache_directory() / "traces"
+        return Path(os.path.realpath(default_cache_directory()), "traces")  # During a test, HOME may consist of links.
     except NoHomeDirectory:
         return None
 
