@@ -4,13 +4,16 @@ A server stores every write in the current storage version, even an empty patch.
 object's managedFields with entries for that version, which `entry_conversion` computes. If the storage version is not
 served, the requests use another version, the `_write_version`.
 
-The command calls `predict_losses`, `scan` and `Migration.check`, which write nothing, and then `Migration.run`. See
+The command calls `wait_until_served`, `predict_losses`, `scan` and `Migration.check`, which write nothing, and then
+`Migration.run`. Only two things show that an object no longer needs an old version: a write of it that the server has
+accepted, and its absence from a later list. An error shows neither, not even a 404. See
 https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
 
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import field
@@ -27,6 +30,7 @@ from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import storage_version_hash
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.delete_options import IGNORE_READ_ERRORS
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
@@ -46,6 +50,10 @@ _ATTEMPTS: Final = 5
 
 It only bounds the work. After the last conflict, the object counts as failed, and ``storedVersions`` stays as it is.
 """
+_PASSES: Final = 2
+"""The second pass is for the objects that a request has created after the first list, but before it saw the new CRD."""
+_DISCOVERY_SECONDS: Final = 30.0
+_POLL_SECONDS: Final = 0.2
 _REMEDIES: Final = {
     "conversion webhook for ": "repair the conversion webhook",
     "request to convert CR from an invalid group/version": "add the removed version to the CRD again",
@@ -61,8 +69,8 @@ class MigrationResult:
     """
 
     written: int = 0
-    skipped: int = 0
-    """The number of objects that another client updated or deleted in the meantime, which migrates them too."""
+    deleted: int = 0
+    """The number of objects that another client has deleted in the meantime."""
     failures: list[str] = field(default_factory=list)
     converted: int = 0
     """The number of objects whose managedFields named an old version, and no longer do."""
@@ -73,6 +81,7 @@ class ObjectReference(NamedTuple):
 
     namespace: str
     name: str
+    uid: str
     resource_version: str
     other_versions: frozenset[str]
     """The versions in the object's managedFields, apart from the storage version and the `_write_version`."""
@@ -116,6 +125,32 @@ def has_stale_entries(crd: JsonObject, objects: Sequence[ObjectReference]) -> bo
     """
     served = _served_versions(crd)
     return any(reference.other_versions.difference(served) for reference in objects)
+
+
+def wait_until_served(client: Client, crd: JsonObject) -> str:
+    """Wait until the server uses a CRD's storage version. Return "" then, or the reason why it still does not.
+
+    A server picks up a changed CRD with a delay, in which it accepts writes and stores them in the old version.
+    """
+    deadline = time.monotonic() + _DISCOVERY_SECONDS
+    while (reason := _discovery_mismatch(client, crd)) and time.monotonic() < deadline:
+        time.sleep(_POLL_SECONDS)
+    return reason and f"cannot confirm that the server stores objects as {storage_version(crd)}: {reason}"
+
+
+def _discovery_mismatch(client: Client, crd: JsonObject) -> str:
+    """Return how discovery differs from a CRD, or "". It also differs if an APIService has taken over a version."""
+    group, names = crd["spec"]["group"], crd["spec"]["names"]
+    is_served = storage_version(crd) in _served_versions(crd)  # Otherwise discovery has no hash.
+    expected = names["plural"], storage_version_hash(group, storage_version(crd), names["kind"]) if is_served else None
+    for version in _served_versions(crd):
+        try:
+            resources = client.call("GET", f"/apis/{group}/{version}").get("resources") or ()
+        except ApiError as error:
+            return str(error)
+        if expected not in [(resource["name"], resource.get("storageVersionHash")) for resource in resources]:
+            return f"the discovery of {group}/{version} does not match the CRD"
+    return ""
 
 
 def predict_losses(crd: JsonObject) -> list[str]:
@@ -220,15 +255,47 @@ class Migration:
         if not _served_versions(self.crd):
             return MigrationResult(failures=["no version is served"])
         result = MigrationResult()
-        with _in_parallel(lambda reference: self._migrate_object(reference, force=force), objects) as results:
-            for reference, outcome in results:
-                result.written += outcome.written
-                result.skipped += outcome.skipped
-                result.converted += outcome.converted
-                result.failures += [f"{reference}: {failure}" for failure in outcome.failures]
-                advance()
+        tried: set[str] = set()
+        for _ in range(_PASSES):
+            not_found = self._write_all(objects, result, advance, force=force)
+            tried.update(reference.uid for reference in objects)
+            try:
+                remaining = scan(self._client, self.crd, lambda: None)
+            except ApiError as error:
+                result.failures.append(f"cannot list the objects that remain: {error}")
+                break
+            kept = [reference for reference in remaining if reference.uid in not_found]
+            result.deleted += len(not_found) - len(kept)
+            result.failures += [f"{ref}: it exists, but cannot be written: {not_found[ref.uid]}" for ref in kept]
+            objects = [reference for reference in remaining if reference.uid not in tried]
+            if result.failures or not objects:
+                break
         result.failures = result.failures or _trim_stored_versions(self._client, self.crd)
         return result
+
+    def _write_all(
+        self, objects: Sequence[ObjectReference], result: MigrationResult, advance: Callable[[], None], *, force: bool
+    ) -> dict[str, str]:
+        """Rewrite objects and add the outcomes to ``result``. Return the message of each 404, by the object's UID."""
+        not_found = {}
+        with _in_parallel(lambda reference: self._migrate_object(reference, force=force), objects) as outcomes:
+            for reference, outcome in outcomes:
+                if isinstance(outcome, MigrationResult):
+                    result.written += outcome.written
+                    result.converted += outcome.converted
+                    result.failures += [f"{reference}: {failure}" for failure in outcome.failures]
+                elif outcome.code == HTTPStatus.NOT_FOUND:
+                    not_found[reference.uid] = _explain(outcome)
+                else:
+                    result.failures.append(f"{reference}: {outcome}")
+                advance()
+        return not_found
+
+    def _is_deleted(self, error: ApiError) -> bool:
+        """Return whether an error says that the object is gone, as opposed to its namespace, version or CRD."""
+        details = error.status.get("details") or {}
+        resource = self.crd["spec"]["group"], self.crd["spec"]["names"]["plural"]
+        return error.code == HTTPStatus.NOT_FOUND and (details.get("group"), details.get("kind")) == resource
 
     def _path(self, reference: ObjectReference, version: str) -> str:
         return f"{_collection_path(self.crd, version, reference.namespace)}/{reference.name}"
@@ -255,8 +322,8 @@ class Migration:
                     dry_runs[version] = write_dry_run(self._client, path, obj, schema)
         except ApiError as error:
             # After a conflict, another client has already saved the object in the storage version.
-            if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT):
-                yield Problem(f"cannot check which values would be lost: {error}")
+            if error.code != HTTPStatus.CONFLICT and not self._is_deleted(error):
+                yield Problem(f"cannot check which values would be lost: {_explain(error)}")
             return
         for dry_run in dry_runs.values():
             yield from find_changed_values(dry_run, dry_runs[self._version])
@@ -269,33 +336,31 @@ class Migration:
         try:
             return self._converter.convert(path, self._client.call("GET", path)).problems
         except ApiError as error:
-            return () if error.code == HTTPStatus.NOT_FOUND else [f"{UNDETERMINED}: {error}"]
+            return () if self._is_deleted(error) else [f"{UNDETERMINED}: {error}"]
 
-    def _migrate_object(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
-        """Rewrite one object, and try again after a conflict. An object that has been deleted counts as skipped."""
+    def _migrate_object(self, reference: ObjectReference, *, force: bool) -> MigrationResult | ApiError:
+        """Rewrite one object, and try again after a conflict. Return the last error if that does not succeed."""
         for _ in range(_ATTEMPTS):
             try:
                 return self._rewrite(reference, force=force)
             except ApiError as error:
-                if error.code == HTTPStatus.NOT_FOUND:
-                    return MigrationResult(skipped=1)
-                failure = str(error)
+                failure = error
                 if error.code != HTTPStatus.CONFLICT:
                     break
-        return MigrationResult(failures=[failure])
+        return failure
 
     def _rewrite(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
         """Save one object with converted managedFields. Raises `ApiError`.
 
-        The object is skipped if another client has written it since it was listed, and it has no entry of an old
-        version. The patch names the resourceVersion, so it cannot overwrite managedFields that have changed in the
-        meantime.
+        The patch names the resourceVersion, so it cannot overwrite managedFields that have changed in the meantime.
+        An object that another client has written is saved too, since that write may have used the old storage version.
+        If it has no entry to convert, the patch is empty, so that a busy object causes no conflicts.
         """
         path = self._path(reference, self._version)
         obj = self._client.call("GET", path)
         current = _reference(self.crd, obj)
         if current.resource_version != reference.resource_version and not current.other_versions:
-            return MigrationResult(skipped=1)
+            return self._save(path, {})
         conversion = self._converter.convert(path, obj)
         if (force or not conversion.problems) and self._needs_apply(conversion.obj):
             configuration = apply_configuration(conversion.obj, {})
@@ -307,10 +372,17 @@ class Migration:
         metadata = {"resourceVersion": conversion.obj["metadata"]["resourceVersion"]}
         if current.other_versions:
             metadata["managedFields"] = conversion.entries
-        written = self._client.call("PATCH", path, {"metadata": metadata}, content_type=MERGE_PATCH)
-        if _reference(self.crd, written).other_versions:
+        return self._save(path, metadata)
+
+    def _save(self, path: str, metadata: JsonObject) -> MigrationResult:
+        """Patch an object's metadata, and check the response. Raises `ApiError`."""
+        response = self._client.call("PATCH", path, {"metadata": metadata}, content_type=MERGE_PATCH)
+        written, converts = _reference(self.crd, response), "managedFields" in metadata
+        if written.other_versions:
             return MigrationResult(written=1, failures=["its managedFields still name another version"])
-        return MigrationResult(written=1, converted=1 if current.other_versions else 0)
+        if converts and written.resource_version == metadata["resourceVersion"]:
+            return MigrationResult(failures=["the server has accepted the write, but has not stored it"])
+        return MigrationResult(written=1, converted=int(converts))
 
     def _needs_apply(self, obj: JsonObject) -> bool:
         """Return whether an empty server-side apply must store the object before it is patched.
@@ -338,7 +410,14 @@ def _in_parallel(
 def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
     meta = obj["metadata"]
     others = frozenset(entry_versions(obj) - {storage_version(crd), _write_version(crd)})
-    return ObjectReference(meta.get("namespace", ""), meta["name"], meta["resourceVersion"], others)
+    return ObjectReference(meta.get("namespace", ""), meta["name"], meta["uid"], meta["resourceVersion"], others)
+
+
+def _explain(error: ApiError) -> str:
+    """Return an error's message, with the remedy if the object's namespace was finalized while it had objects."""
+    if error.code == HTTPStatus.NOT_FOUND and (error.status.get("details") or {}).get("kind") == "namespaces":
+        return f"{error}; create the namespace again"
+    return str(error)
 
 
 def _version_schemas(crd: JsonObject) -> dict[str, Structural]:
@@ -376,15 +455,14 @@ def _trim_stored_versions(client: Client, crd: JsonObject) -> list[str]:
     Returns an empty list on success, or else a list with the error message.
     """
     path = f"{_CRDS}/{crd['metadata']['name']}"
-    current = client.call("GET", path)["metadata"]
-    if current.get("generation") != crd["metadata"].get("generation"):
-        return ["the CRD was modified during the migration; storedVersions is unchanged"]
-    patch = {
-        "metadata": {"resourceVersion": current["resourceVersion"]},
-        "status": {"storedVersions": [storage_version(crd)]},
-    }
+    status = {"storedVersions": [storage_version(crd)]}
     try:
-        client.call("PATCH", f"{path}/status", patch, content_type=MERGE_PATCH)
+        current = client.call("GET", path)["metadata"]
+        # A CRD that was deleted and created again can have the same generation.
+        if any(current.get(key) != crd["metadata"].get(key) for key in ("uid", "generation")):
+            return ["the CRD was modified during the migration; storedVersions is unchanged"]
+        patch = {"metadata": {"resourceVersion": current["resourceVersion"]}, "status": status}
+        stored = _stored_versions(client.call("PATCH", f"{path}/status", patch, content_type=MERGE_PATCH))
     except ApiError as error:
         return [str(error)]
-    return []
+    return [] if stored == status["storedVersions"] else [f"the server has kept storedVersions as {', '.join(stored)}"]

@@ -56,14 +56,22 @@ def migrate_storage(
             migrations = [Migration(client, crd) for crd in migrator.find_crds(client, names)]
             if not migrations:
                 reporting.echo("nothing to migrate")
-            lossy = [migration for migration in migrations if _report_losses(client, migration)]
+            ready = [migration for migration in migrations if _is_served(client, migration)]
+            lossy = [migration for migration in ready if _report_losses(client, migration)]
             if lossy and not (force or dry_run):
                 reporting.warn("crdkit: nothing was written; use --force to migrate and accept these losses")
                 sys.exit(1)
-            results = [_migrate(client, migration, dry_run=dry_run, force=force) for migration in migrations]
+            results = [_migrate(client, migration, dry_run=dry_run, force=force) for migration in ready]
     except (ConfigError, ApiError, Unreachable) as error:
         reporting.fail(str(error))
-    sys.exit(0 if all(results) else 1)
+    sys.exit(0 if all(results) and ready == migrations else 1)
+
+
+def _is_served(client: Client, migration: Migration) -> bool:
+    """Return whether the server uses a CRD's storage version, and print the reason if it does not."""
+    if reason := migrator.wait_until_served(client, migration.crd):
+        reporting.warn(f"{migration.crd['metadata']['name']}: {reason}")
+    return not reason
 
 
 def _report_losses(client: Client, migration: Migration) -> bool:
@@ -128,9 +136,9 @@ def _migrate(client: Client, migration: Migration, *, dry_run: bool, force: bool
         result = migration.run(objects, progress.advance, force=force)
     for failure in result.failures:
         reporting.warn(f"{name}: {failure}")
-    skipped = f", {result.skipped} changed by other clients" if result.skipped else ""
+    deleted = f", {result.deleted} deleted by other clients" if result.deleted else ""
     stored = "" if result.failures else f"; now stored only as {target}"
-    reporting.echo(f"{name}: {counted(result.written, 'object')} written{skipped}{stored}")
+    reporting.echo(f"{name}: {counted(result.written, 'object')} written{deleted}{stored}")
     if result.converted:
         reporting.echo(f"{name}: converted the managedFields of {counted(result.converted, 'object')}")
     return not result.failures
