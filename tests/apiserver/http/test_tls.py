@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import datetime as dt
 import shutil
 import ssl
 import subprocess
@@ -9,6 +10,10 @@ import sys
 from pathlib import Path
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from crdkit.apiserver.http.tls import GeneratedCertificate, ProvidedCertificate
 
@@ -66,6 +71,37 @@ def test_another_host_keeps_the_front_proxy_that_a_running_server_has_published(
     GeneratedCertificate(tmp_path, "127.0.0.2").load()
     assert [file.read_bytes() == before[file] for file in files] == [True, True, False]
     assert files[1].stat().st_mode & 0o777 == 0o600
+
+
+def users_certificate(issuer: str) -> tuple[bytes, bytes]:
+    """Return a certificate that crdkit has not generated, and its key."""
+    key, now = ec.generate_private_key(ec.SECP256R1()), dt.datetime.now(dt.UTC)
+    name = x509.Name.from_rfc4514_string(f"CN={issuer}")
+    certificate = x509.CertificateBuilder(name, name, key.public_key(), 1, now, now + dt.timedelta(days=3650))
+    pem = certificate.sign(key, hashes.SHA256()).public_bytes(Encoding.PEM)
+    return pem, key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["ca.crt", "server.crt", "admin.crt", "front-proxy-client.crt"])
+def test_what_the_user_has_put_in_a_file_is_kept(tmp_path: Path, name: str) -> None:
+    load_ca(tmp_path)
+    generated = (tmp_path / name).read_bytes()
+    certificate, key = users_certificate("front-proxy-ca")
+    for content in (certificate + key, key + generated, certificate + generated[:-40], b"\x30\x82 binary"):
+        (tmp_path / name).write_bytes(content)
+        with pytest.raises(FileExistsError, match=f"crdkit did not create it: .*{name}"):
+            GeneratedCertificate(tmp_path, "127.0.0.2").load()
+        assert (tmp_path / name).read_bytes() == content
+
+
+@pytest.mark.slow
+def test_another_host_keeps_a_client_ca_that_the_user_has_added(tmp_path: Path) -> None:
+    load_ca(tmp_path)
+    content = (tmp_path / "client-ca.crt").read_bytes() + users_certificate("mine")[0]
+    (tmp_path / "client-ca.crt").write_bytes(content)
+    GeneratedCertificate(tmp_path, "127.0.0.2").load()
+    assert (tmp_path / "client-ca.crt").read_bytes() == content
 
 
 def load_ca(directory: Path) -> bytes:

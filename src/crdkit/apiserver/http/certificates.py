@@ -9,6 +9,7 @@ import datetime as dt
 import errno
 import ipaddress
 import json
+import re
 import shutil
 import sys
 import tempfile
@@ -19,6 +20,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from cryptography import x509
+from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes
@@ -42,6 +44,9 @@ from crdkit.system import own_files
 CA_NAME: Final = "crdkit"
 VALIDITY: Final = dt.timedelta(days=10 * 365)
 CLOCK_SKEW: Final = dt.timedelta(days=1)
+_CLIENT_CA_NAME: Final = "crdkit-client-ca"
+_FRONT_PROXY_CA_NAME: Final = "front-proxy-ca"
+_PEM_BLOCK: Final = re.compile(rb"-----BEGIN ([A-Z ]++)-----[^-]*+-----END \1-----")
 _ADMIN_GROUP: Final = "system:masters"
 _SERVICE_NAMES: Final = ("kubernetes", *(f"kubernetes.default{end}" for end in ("", ".svc", ".svc.cluster.local")))
 
@@ -62,7 +67,7 @@ def issue_client_certificate(user: str, group: str) -> ClientCredentials:
     key = _client_key()
     subject = x509.Name([x509.NameAttribute(NameOID.ORGANIZATION_NAME, group), *_name(user)])
     usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])
-    certificate, ca = _sign_with_new_ca("crdkit-client-ca", subject, key.public_key(), [usage])
+    certificate, ca = _sign_with_new_ca(_CLIENT_CA_NAME, subject, key.public_key(), [usage])
     key_pem = key.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption())
     return ClientCredentials(certificate, key_pem, ca)
 
@@ -86,7 +91,7 @@ def generate(directory: Path, hosts: Sequence[str], *, replace: bool = True) -> 
         _keep_valid(directory, staging, CLIENT_CA_FILE, ADMIN_CERTIFICATE_FILE)
         _keep_valid(directory, staging, FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE)
         if replace:
-            _retire(directory, retired, [path.name for path in staging.iterdir()])
+            _retire(directory, retired, staging)
         try:
             staging.rename(directory)
         except OSError:
@@ -97,15 +102,41 @@ def generate(directory: Path, hosts: Sequence[str], *, replace: bool = True) -> 
         shutil.rmtree(retired, ignore_errors=True)
 
 
-def _retire(directory: Path, target: Path, names: Sequence[str]) -> None:
-    """Move earlier certificates out of the way. Raises `OSError` if the directory has more than the given files."""
+def _retire(directory: Path, target: Path, staging: Path) -> None:
+    """Move earlier certificates out of the way. Raises `OSError` if the directory has anything of the user's."""
     with suppress(FileNotFoundError):  # Another server is replacing them too.
-        found = {path.name for path in directory.iterdir()}
-        foreign = found.difference(names) if HOSTS_FILE in found else found
+        is_ours = (directory / HOSTS_FILE).exists()
+        foreign = [path for path in directory.iterdir() if not (is_ours and _is_dispensable(path, staging / path.name))]
         if directory.is_symlink() or foreign:
-            path = directory / min(foreign, default="")
+            path = min(foreign, default=directory)
             raise FileExistsError(errno.EEXIST, "it exists, and crdkit did not create it", str(path))
         directory.rename(target)
+
+
+def _is_dispensable(path: Path, successor: Path) -> bool:
+    """Return whether a file is replaced by an equal one, or holds only generated certificates and their keys."""
+    if not (path.is_file() and successor.exists()):
+        return False
+    content = path.read_bytes()
+    if path.name == HOSTS_FILE or content == successor.read_bytes():
+        return True
+    if _PEM_BLOCK.sub(b"", content).strip():
+        return False
+    blocks = [block[0] for block in _PEM_BLOCK.finditer(content)]
+    try:
+        found = [parse_bundle(block)[0].fields for block in blocks if b" PRIVATE KEY-" not in block]
+        keys = [load_pem_private_key(block, None).public_key() for block in blocks if b" PRIVATE KEY-" in block]
+        certified = [certificate.public_key() for certificate in found]
+    except (ValueError, TypeError, IndexError, UnsupportedAlgorithm):  # such as an encrypted key
+        return False
+    return all(map(_is_generated, found)) and all(key in certified for key in keys)
+
+
+def _is_generated(certificate: x509.Certificate) -> bool:
+    """Return whether this module has issued a certificate. The CA's name is not enough, since kubeadm uses one too."""
+    lifetime = certificate.not_valid_after_utc - certificate.not_valid_before_utc
+    issuers = map(_name, (CA_NAME, _CLIENT_CA_NAME, _FRONT_PROXY_CA_NAME))
+    return lifetime == VALIDITY + CLOCK_SKEW and certificate.issuer in issuers
 
 
 def _issue(directory: Path, hosts: Sequence[str]) -> None:
@@ -115,7 +146,7 @@ def _issue(directory: Path, hosts: Sequence[str]) -> None:
     _issue_with_ca(directory / CA_FILE, CA_NAME, directory / CERTIFICATE_FILE, "crdkit server", [names, server_usage])
     _issue_with_ca(
         directory / FRONT_PROXY_CA_FILE,
-        "front-proxy-ca",
+        _FRONT_PROXY_CA_NAME,
         directory / FRONT_PROXY_CERTIFICATE_FILE,
         FRONT_PROXY_NAME,
         [x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])],
