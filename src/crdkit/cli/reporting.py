@@ -174,7 +174,8 @@ class BaselineFiles:
                 files.Checkout.around(path).check(path)
             data = baseline.encode(findings) if self.write else documents.read_bytes(str(path))
             if self.write:
-                own_files.write(path, data, baseline.SIGNATURE, own_files.PUBLIC)
+                baseline.check_replaceable(path)
+                own_files.write(path, data, own_files.ANY, own_files.PUBLIC)
             return baseline.Baseline(data)
         except OSError as error:
             fail(f"{path}: {error.strerror}")

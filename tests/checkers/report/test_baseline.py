@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -68,3 +69,38 @@ def test_entry_is_used_once_unless_it_is_for_any_object() -> None:
 def test_other_file_is_rejected(content: object) -> None:
     with pytest.raises(ValueError, match="expected a file from --write-baseline"):
         baseline.Baseline(json.dumps(content).encode())
+
+
+def with_conflict(data: bytes) -> bytes:
+    return data.replace(b'  "findings": [\n', b'  "findings": [\n<<<<<<< a\n||||||| b\nx\n=======\ny\n>>>>>>> c\n')
+
+
+MARKED = baseline.encode([ERROR, BROKEN])
+UNMARKED = json.dumps({"findings": json.loads(MARKED)["findings"]}, indent=2).encode()
+
+
+def test_baseline_has_a_marker_and_a_version() -> None:
+    assert json.loads(baseline.encode([])) == {"format": "crdkit-baseline", "version": 1, "findings": []}
+
+
+@pytest.mark.parametrize(
+    ("content", "is_ours"),
+    [
+        *((content, True) for content in (MARKED, UNMARKED, with_conflict(MARKED), with_conflict(UNMARKED))),
+        (MARKED[:-20], True),
+        (json.dumps(json.loads(MARKED), sort_keys=True).encode(), True),
+        (formats.render(Report([ERROR]), formats.Output.JSON).encode(), True),
+        (b'{"findings": []}', True),
+        (b'{"findings": [], "tool": "other"}', False),
+        (b'{"findings": ["from another scanner"]}', False),
+        (b'{"findings": [{"file": "a", "severity": "error", "message": "b", "line": 1}]}', False),
+        (b'{"findings": [{"file": "a", "severity": "HIGH", "message": "b"}]}', False),
+        (b'{"findings": []}\n{"findings": [1]}\n', False),
+        (b'{"backup": %b}' % MARKED, False),
+        (b"# Notes\n" + MARKED, False),
+    ],
+)
+def test_only_a_baseline_can_be_replaced(content: bytes, tmp_path: Path, *, is_ours: bool) -> None:
+    (tmp_path / "file").write_bytes(content)
+    with nullcontext() if is_ours else pytest.raises(ValueError, match="crdkit did not create it"):
+        baseline.check_replaceable(tmp_path / "file")

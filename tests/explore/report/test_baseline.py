@@ -126,3 +126,10 @@ def test_the_crash_of_a_shared_run_is_accepted_only_for_the_edit_that_has_it_alo
     innocent = replace(guilty, history=OTHER_APPLIED.history, is_copy=True)
     assert explore("--write-baseline", [guilty, guilty, innocent]).exit_code == 2
     assert explore("--baseline", [guilty, *[replace(innocent, is_copy=False)] * 2]).exit_code == 1
+
+
+def test_a_baseline_without_a_version_is_read_and_replaced() -> None:
+    Path("known.json").write_bytes((Path(__file__).parents[2] / "stability/baselines/explore-0.1.json").read_bytes())
+    assert explore("--baseline", [IGNORED, OTHER_IGNORED] * 2).exit_code == 0
+    assert explore("--write-baseline", [APPLIED]).exit_code == 0
+    assert explore("--baseline", [IGNORED, IGNORED]).exit_code == 1

@@ -23,7 +23,7 @@ from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.observability.audit_policy import AuditConfig, AuditPolicy
 from crdkit.apiserver.observability.log_writer import MAX_USER_AGENT_LENGTH, LogWriter, RotatingFile
 
-_SIGNATURE: Final = re.compile(rb'\A\{"kind":"Event"')
+_SIGNATURE: Final = re.compile(rb'\A\{"kind":"Event","apiVersion":"audit\.k8s\.io/')
 _ONE_EVENT_PER_REQUEST: Final = AuditPolicy(
     {
         "apiVersion": "audit.k8s.io/v1",

@@ -10,13 +10,17 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.report.escaping import without_credentials
-from crdkit.checkers.report.findings import Finding
+from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.report.formats import finding_json
 
-SIGNATURE: Final = re.compile(rb'\A\s*\{\s*"findings":')
-"""The regular expression that recognizes a baseline, even one with the conflict markers of a merge."""
+FORMAT: Final = "crdkit-baseline"
+VERSION: Final = 1
+_MARKER: Final = re.compile(rb'"format":\s*"%s",\s*"version":\s*([0-9]{1,9})\b' % FORMAT.encode())
+"""Finds the version of a baseline that a merge or an edit has left as invalid JSON."""
+_CONFLICT: Final = re.compile(rb"(?ms)^<{7}[^\n]*\n(.*?)^(?:\|{7}.*?^)?={7}\r?\n.*?^>{7}[^\n]*$")
+_REPORT_KEYS: Final = frozenset(("findings", "checked", "skipped", "files", "unchecked"))
 _ANY_OBJECT: Final = "*"
 _INDEX: Final = re.compile(r"(?<=[\w\]])\[[0-9]+\]")
 _RENDERED_FROM: Final = re.compile(r" \(rendered from .*")
@@ -45,6 +49,7 @@ class Baseline:
 
     def __init__(self, data: bytes) -> None:
         """Load the output of `encode` or of ``-o json``. Raises `ValueError` if it is neither."""
+        _check_version(data)
         try:
             entries = json.loads(data)["findings"]
             self._entries = Counter(_identity(_without_places(entry)) for entry in entries if "covers" not in entry)
@@ -100,7 +105,51 @@ def encode(findings: Iterable[Finding]) -> bytes:
     for members in causes.values():
         keys = {key for member in members for key in member.covers}
         entries.append(_entry(members[0]) | {"covers": sorted(keys)})
-    return json.dumps({"findings": sorted(entries, key=_identity)}, indent=2).encode() + b"\n"
+    content = {"format": FORMAT, "version": VERSION, "findings": sorted(entries, key=_identity)}
+    return json.dumps(content, indent=2).encode() + b"\n"
+
+
+def check_replaceable(path: Path) -> None:
+    """Raise `ValueError` if a file has anything but a baseline that this version reads. Raises `OSError`."""
+    if path.is_symlink() or not path.is_file() or not (data := path.read_bytes()):
+        return  # Writing handles these.
+    if not (_check_version(data) or _is_unmarked_baseline(_parse(data))):
+        raise ValueError("it exists, and crdkit did not create it")
+
+
+def _parse(data: bytes) -> Json:
+    """Decode JSON, taking the first side of each merge conflict. Return None if it is invalid."""
+    try:
+        return json.loads(_CONFLICT.sub(rb"\1", data))
+    except (ValueError, RecursionError):
+        return None
+
+
+def _check_version(data: bytes) -> bool:
+    """Return whether a file is marked as a baseline. Raises `ValueError` if it is one of another version."""
+    content = _parse(data)
+    if isinstance(content, dict) and content.get("format") == FORMAT:
+        version = content.get("version")
+    elif content is None and data.lstrip().startswith(b"{") and (marker := _MARKER.search(data, 0, 200)):
+        version = int(marker[1])
+    else:
+        return False
+    if version != VERSION:
+        raise ValueError(f"the baseline has version {version}: this crdkit reads up to {VERSION}, use a newer one")
+    return True
+
+
+def _is_unmarked_baseline(content: Json) -> bool:
+    """Return whether JSON is the output of ``-o json``, or has only findings with only the keys of a baseline."""
+    if not isinstance(content, dict) or not isinstance(content.get("findings"), list):
+        return False
+    return _REPORT_KEYS.issubset(content) or (len(content) == 1 and all(map(_is_entry, content["findings"])))
+
+
+def _is_entry(entry: Json) -> bool:
+    if not isinstance(entry, dict) or not entry.keys() <= {*_KEYS, "file", "covers"}:
+        return False
+    return ("object" in entry) != ("file" in entry) and "message" in entry and entry.get("severity") in list(Severity)
 
 
 def identity_of(finding: Finding) -> BaselineEntry:

@@ -7,12 +7,14 @@ import signal
 import sys
 import time
 from collections.abc import Iterator
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from crdkit.apimachinery.meta.paths import MalformedPath
 from crdkit.checkers.report import formats
+from crdkit.checkers.report.baseline import check_replaceable
 from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.cli import inputs, options, reporting
 from crdkit.explore.transcripts import CHECKS
@@ -134,6 +136,15 @@ def explore(
     reporting.exit_for(report.common(), fail_on, "no history could be tried")
 
 
+def _check_baseline_path(path: Path) -> None:
+    if not path.absolute().parent.is_dir():
+        reporting.fail(f"{path}: No such file or directory")
+    try:
+        check_replaceable(path)
+    except (OSError, ValueError) as error:
+        reporting.fail(f"{path}: {getattr(error, 'strerror', error)}")
+
+
 def _explore(
     values: dict[str, Any],
     ignore: list[str],
@@ -148,8 +159,8 @@ def _explore(
 
     if unknown := disabled.difference(NAMES):
         raise click.UsageError(f"--no-exemption {min(unknown)}: expected one of {', '.join(NAMES)}")
-    if baseline.write and not baseline.write.absolute().parent.is_dir():  # Better before the runs than after them.
-        reporting.fail(f"{baseline.write}: No such file or directory")
+    if baseline.write:  # Better before the runs than after them.
+        _check_baseline_path(baseline.write)
     try:
         given = exploration.RunOptions(**values, replayed=list(_replayed_options()))
         evaluator = exploration.explore(given, ignore, disabled, baseline)

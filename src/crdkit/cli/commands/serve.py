@@ -26,7 +26,9 @@ if TYPE_CHECKING:
 
 _ENVTEST_SHUTDOWN_SECONDS: Final = 2
 """A pending request must not delay shutdown: envtest fails a suite whose server takes 20 seconds to stop."""
-_READY_FILE: Final = re.compile(rb'\A\{"url":"[^"]*","token":"[^"]*","kubeconfig":')
+_READY_FILE: Final = re.compile(
+    rb'\A\{"url":"[^"]*","token":"[^"]*","kubeconfig":"[^"]*"(?:,"console":"[^"]*")?\}\s*\Z'
+)
 _EXAMPLES: Final = options.examples(
     "serve",
     "serve --memory --port 0 --ready-file server.json",
