@@ -418,7 +418,7 @@ def _address(settings: Settings, port: int) -> Address:
     return Address(
         url=f"{scheme}://[{host}]:{port}" if ":" in host else f"{scheme}://{host}:{port}",
         token=kubeconfig.load_or_create_token(settings.directory / ADMIN_TOKEN),
-        kubeconfig=settings.directory / (f"kubeconfig-{port}" if settings.shared_directory else "kubeconfig"),
+        kubeconfig=settings.directory / "kubeconfig",
     )
 
 

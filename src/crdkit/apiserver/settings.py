@@ -33,8 +33,6 @@ class Settings:
     options: Options
     directory: Path
     """Holds the admin token and the kubeconfig, and the database unless the objects are in memory or in etcd."""
-    shared_directory: bool = False
-    """Whether another server uses the directory. If so, the port is added to the name of the kubeconfig."""
     certificate: ServingCertificate | None
     """The TLS serving certificate, or None to serve plain HTTP."""
     tokens: Mapping[str, User] = field(default_factory=dict)

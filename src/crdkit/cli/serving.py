@@ -49,10 +49,9 @@ def configured(flags: Options, kube: KubeVersion, *, temporary: bool = False) ->
     with _reporting_errors(f"{flags['host']}:{flags['port']}"):
         if temporary and not flags["data_dir"]:
             flags["memory"] = True
-            # The context releases the directory's lock first. Windows cannot delete a file that is open.
-            directory = Path(click.get_current_context().with_resource(tempfile.TemporaryDirectory(prefix="crdkit-")))
-        else:  # --memory has its own default, so that it does not overwrite the kubeconfig of a persistent server.
-            directory = flags["data_dir"] or default_data_directory() / ("memory" if flags["memory"] else "")
+            directory = _temporary_directory()
+        else:
+            directory = _locked_directory(flags)
         with _settings(flags, kube, directory.absolute()) as settings:
             yield settings
 
@@ -60,7 +59,6 @@ def configured(flags: Options, kube: KubeVersion, *, temporary: bool = False) ->
 @contextlib.contextmanager
 def _settings(flags: Options, kube: KubeVersion, directory: Path) -> Iterator[Settings]:
     """Provide the settings for a server that keeps its files in ``directory``, and report invalid names and tokens."""
-    shared_directory = bool(flags["memory"] or flags["etcd_endpoints"]) and not _try_lock(directory)
     certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
     from crdkit.apiserver.auth.authentication import TokenFileError
     from crdkit.apiserver.controllers.garbage_collection.collector import REACTION_SECONDS
@@ -72,7 +70,6 @@ def _settings(flags: Options, kube: KubeVersion, directory: Path) -> Iterator[Se
         yield Settings(
             options=flags,
             directory=directory,
-            shared_directory=shared_directory,
             certificate=certificate,
             kube=kube,
             components=_simulated_components(flags) if flags["simulate"] else None,
@@ -88,19 +85,27 @@ def _simulated_components(flags: Options) -> SimulatedComponents:
     return SimulatedComponents(flags)
 
 
-def _try_lock(directory: Path) -> bool:
-    """Lock the data directory until the command ends. Return False if another server holds the lock."""
+def _temporary_directory() -> Path:
+    return Path(click.get_current_context().with_resource(tempfile.TemporaryDirectory(prefix="crdkit-")))
+
+
+def _locked_directory(flags: Options) -> Path:
+    """Return the data directory, which no other server can use until the command ends. Raises `DirectoryInUse`."""
     from crdkit.apiserver.storage.errors import DirectoryInUse
     from crdkit.apiserver.storage.lock import DirectoryLock
 
+    # --memory has its own default, so that it can run beside a persistent server.
+    directory = (flags["data_dir"] or default_data_directory() / ("memory" if flags["memory"] else "")).absolute()
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     try:
         click.get_current_context().call_on_close(DirectoryLock(directory).release)
     except DirectoryInUse:
-        return False
+        if flags["data_dir"] or not flags["memory"]:
+            raise
+        return _temporary_directory()
     except OSError as error:
         raise OSError(error.errno, error.strerror, error.filename or str(directory)) from error
-    return True
+    return directory
 
 
 def _certificate(flags: Options, directory: Path) -> ServingCertificate | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import json
 import os
 import signal
@@ -76,17 +77,15 @@ def test_plain_http_banner_suggests_a_working_client(tmp_path: Path, mode: str, 
 def test_memory_mode_has_its_own_default_directory(tmp_path: Path) -> None:
     environment = {**os.environ, "HOME": str(tmp_path), "XDG_DATA_HOME": str(tmp_path), "LOCALAPPDATA": str(tmp_path)}
     command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--output=json"]
-    paths = []
-    for options in ([], ["--memory"]):
-        process = subprocess.Popen([*command, *options], stdout=subprocess.PIPE, text=True, env=environment)
-        try:
+    paths = set()
+    with contextlib.ExitStack() as running:
+        for options in ([], ["--memory"], ["--memory"]):
+            process = subprocess.Popen([*command, *options], stdout=subprocess.PIPE, text=True, env=environment)
+            running.callback(process.communicate, timeout=TIMEOUT)
+            running.callback(process.terminate)
             assert process.stdout is not None
-            paths.append(json.loads(process.stdout.readline())["kubeconfig"])
-        finally:
-            process.terminate()
-            process.communicate(timeout=TIMEOUT)
-    on_disk, in_memory = paths
-    assert on_disk != in_memory
+            paths.add(json.loads(process.stdout.readline())["kubeconfig"])
+    assert len(paths) == 3
 
 
 def test_json_is_one_line(tmp_path: Path) -> None:
@@ -126,21 +125,17 @@ def test_kube_version_option(tmp_path: Path) -> None:
         assert json.loads(get(server, "/version")[1])["minor"] == "33"
 
 
-def test_in_memory_servers_can_share_a_directory(tmp_path: Path) -> None:
-    with server_process(tmp_path, "--memory") as first, server_process(tmp_path, "--memory") as second:
-        port = second.url.rpartition(":")[2]
-        assert first.kubeconfig == str(tmp_path / "kubeconfig")
-        assert second.kubeconfig == str(tmp_path / f"kubeconfig-{port}")
-        assert first.url in Path(first.kubeconfig).read_text()
-        assert second.url in Path(second.kubeconfig).read_text()
-        assert first.token == second.token
-
-
-def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
-    with server_process(tmp_path, "--http") as server:
-        command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--data-dir", str(tmp_path)]
+@pytest.mark.parametrize("first", [[], ["--memory"]])
+@pytest.mark.parametrize("second", [[], ["--memory"], ["--etcd-endpoints=127.0.0.1:1"]])
+def test_locked_data_directory_is_reported(tmp_path: Path, first: list[str], second: list[str]) -> None:
+    with server_process(tmp_path, "--http", *first) as server:
+        before = Path(server.kubeconfig).read_bytes()
+        command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--data-dir", str(tmp_path), *second]
         done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
-    expected = f"the data directory {tmp_path / 'store'} is in use by another process (pid {server.pid}); choose another with --data-dir"
+        assert Path(server.kubeconfig).read_bytes() == before
+    expected = (
+        f"the data directory {tmp_path} is in use by another process (pid {server.pid}); choose another with --data-dir"
+    )
     assert (done.returncode, done.stderr) == (1, f"Error: {expected}\n")
 
 
