@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import sqlite3
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
+from crdkit.apiserver.storage import backup as backup_module
 from crdkit.apiserver.storage.backup import (
     DAMAGED,
     REVISION_BUMP,
@@ -18,7 +21,7 @@ from crdkit.apiserver.storage.backup import (
     restore,
     restore_directory,
 )
-from crdkit.apiserver.storage.errors import Corrupted, DirectoryInUse, StorageError, UnknownFormat
+from crdkit.apiserver.storage.errors import Corrupted, DirectoryInUse, DiskFull, StorageError, UnknownFormat
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.sqlite import SqliteDriver
 from crdkit.apiserver.storage.sqlite import driver as driver_module
@@ -194,3 +197,46 @@ async def test_repair_reports_and_keeps_a_database_whose_pages_are_damaged(tmp_p
     assert DAMAGED in repair_directory(tmp_path, dry_run=True)
     assert repair_directory(tmp_path, dry_run=False)[DAMAGED].is_file()
     assert repair_directory(tmp_path, dry_run=True) == {}
+
+
+@pytest.mark.parametrize("version", [0, 1, 2])
+async def test_database_of_another_program_is_kept(tmp_path: Path, version: int) -> None:
+    driver = MemoryDriver()
+    await fill(driver, 1)
+    await back_up(driver, tmp_path / "backup")
+    foreign = tmp_path / "state.db"
+    with sqlite3.connect(foreign) as connection:
+        connection.executescript(
+            f"CREATE TABLE compaction (x); CREATE TABLE entries (x); PRAGMA user_version = {version}"
+        )
+    connection.close()
+    content = foreign.read_bytes()
+    with pytest.raises(StorageError, match="crdkit did not create it"):
+        await back_up(driver, foreign)
+    with pytest.raises(StorageError, match="crdkit did not create it"):
+        restore_directory(tmp_path / "backup", tmp_path, replace=True)
+    with pytest.raises(StorageError, match="crdkit did not create it"):
+        await SqliteDriver.open(tmp_path)
+    assert foreign.read_bytes() == content
+
+
+async def test_full_disk_names_the_file_that_is_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    driver = await SqliteDriver.open(tmp_path / "a")
+    await fill(driver, 20, bytes(8_000))
+    back_up_directory(tmp_path / "a", tmp_path / "backup")
+    created = backup_module._created
+
+    @contextmanager
+    def on_a_full_disk(path: Path) -> Iterator[sqlite3.Connection]:
+        with created(path) as connection:
+            connection.execute("PRAGMA max_page_count = 5")
+            yield connection
+
+    monkeypatch.setattr(backup_module, "_created", on_a_full_disk)
+    with pytest.raises(DiskFull, match=r"backup: the disk is full"):
+        back_up_directory(tmp_path / "a", tmp_path / "backup")
+    with pytest.raises(DiskFull, match=r"backup: the disk is full"):
+        await back_up(driver, tmp_path / "backup")
+    with pytest.raises(DiskFull, match=r"b.state\.db: the disk is full"):
+        restore_directory(tmp_path / "backup", tmp_path / "b", replace=False)
+    await driver.close()

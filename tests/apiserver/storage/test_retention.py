@@ -64,3 +64,14 @@ async def test_memory_driver_accepts_a_value_larger_than_its_history() -> None:
     second = await driver.put("/b", b"y" * 2_000, expected=ABSENT)
     assert (await driver.read("")).entries == [Entry("/a", b"x" * 2_000, first), Entry("/b", b"y" * 2_000, second)]
     await driver.close()
+
+
+async def test_memory_driver_counts_deleted_values() -> None:
+    driver = MemoryDriver(size=100_000)
+    created = [await driver.put(f"/{number}", bytes(10_000), expected=ABSENT) for number in range(50)]
+    assert await driver.get("/0", at=created[0]) is not None
+    await driver.compact(created[-1])
+    deleted = [await driver.delete(f"/{number}", expected=revision) for number, revision in enumerate(created)]
+    with pytest.raises(Compacted):
+        await driver.read("", at=deleted[-11])
+    await driver.close()

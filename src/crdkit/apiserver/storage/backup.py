@@ -10,13 +10,12 @@ import asyncio
 import contextlib
 import os
 import re
-import shutil
 import sqlite3
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from crdkit.apiserver.storage.errors import Corrupted, StorageError, UnknownFormat
+from crdkit.apiserver.storage.errors import Corrupted, StorageError
 from crdkit.apiserver.storage.lock import DirectoryLock
 from crdkit.apiserver.storage.sqlite import connections, queries
 from crdkit.apiserver.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision
@@ -27,8 +26,10 @@ REVISION_BUMP: Final = 1_000_000
 
 DAMAGED: Final = "damaged pages of the database, which may have held objects"
 _CONCURRENT_WRITES: Final = 50
-_BACKUP: Final = re.compile(rb"(?s)\ASQLite format 3\x00..\x01\x01.*CREATE TABLE compaction")
-"""Recognizes a backup. The two ones mean that it has no write-ahead log, unlike the store of a server."""
+_WRITE_ERRORS: Final = (sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR_WRITE, sqlite3.SQLITE_IOERR_FSYNC)
+_BACKUP: Final = re.compile(rb"(?s)\ASQLite format 3\x00..\x01\x01")
+"""Recognizes a database without a write-ahead log. A backup has none, unlike the store of a server."""
+_COMPARED_BYTES: Final = 1024
 
 
 class NotEmpty(StorageError):
@@ -43,15 +44,27 @@ def back_up_directory(directory: Path, file: Path) -> int:
     source = directory / connections.NAME
     if not source.exists():
         raise StorageError(f"there is no store in {directory}")
-    with _atomic_write(file, _BACKUP) as temporary, _created(temporary) as copy, _opened(source) as connection:
-        # A single-step copy reads one snapshot. In WAL mode it does not block writers.
-        connection.backup(copy)
+    with _opened(source) as connection:
+        queries.check_is_store(connection, source)
+    with _atomic_write(file, _BACKUP) as temporary, _created(temporary) as copy:
+        with _opened(source) as connection:
+            _copy(connection, copy, file)
         copy.execute("PRAGMA journal_mode = DELETE")
         _check(copy, source)
         count = len(_current_entries(copy))
         if not count:  # A truncated file must not replace the last backup.
             raise StorageError("the store has no objects")
         return count
+
+
+def _copy(source: sqlite3.Connection, copy: sqlite3.Connection, file: Path) -> None:
+    """Copy a database to the one that will become ``file``, and name that if it cannot be written."""
+    try:
+        source.backup(copy)  # A single-step copy reads one snapshot. In WAL mode it does not block writers.
+    except sqlite3.Error as error:
+        if error.sqlite_errorcode in _WRITE_ERRORS:
+            raise connections.storage_error(error, file) from error
+        raise
 
 
 async def back_up(driver: Driver, file: Path) -> int:
@@ -99,10 +112,11 @@ def restore_directory(file: Path, directory: Path, *, replace: bool) -> int:
         # After a crash, the write-ahead log alone can have all objects.
         if (target.exists() or Path(f"{target}-wal").exists()) and not replace:
             raise NotEmpty(f"{directory} already contains a store")
+        replaced = _revision_of(target)
         with _atomic_write(target, own_files.ANY) as temporary, _created(temporary) as copy:
             backup.backup(copy)
             count = len(_current_entries(copy))
-            newest = max(queries.newest(copy), _revision_of(target))
+            newest = max(queries.newest(copy), replaced)
             queries.compact(copy, Revision(newest + REVISION_BUMP))
             _remove_wal(target)
         return count
@@ -121,14 +135,14 @@ def _locked(directory: Path) -> Iterator[None]:
 
 
 def _revision_of(path: Path) -> Revision:
-    """Return the revision of a store file, or the initial revision if it is missing or unreadable."""
-    if not path.exists():
-        return INITIAL_REVISION
-    try:
-        with _opened(path) as connection:
-            return queries.newest(connection)
-    except StorageError:
-        return INITIAL_REVISION
+    """Return the revision of a store file, or the initial revision if it is missing or unreadable.
+
+    Raises `StorageError` for another program's database, and for a store of a newer format.
+    """
+    with contextlib.suppress(sqlite3.Error), contextlib.closing(_connect(path)) as connection:
+        queries.check_is_store(connection, path)
+        return queries.newest(connection)
+    return INITIAL_REVISION
 
 
 def _remove_wal(path: Path) -> None:
@@ -219,13 +233,17 @@ def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
             files[DAMAGED] = directory / f"corrupt-{newest}.db"
         if not dry_run:
             if is_damaged:
-                with _atomic_write(files[DAMAGED], own_files.ANY) as temporary:
-                    shutil.copyfile(path, temporary)
+                _save(files[DAMAGED], path.read_bytes())
             for entry in corrupt:
-                with _atomic_write(files[entry.key], own_files.ANY) as temporary:
-                    temporary.write_bytes(entry.value)
+                _save(files[entry.key], entry.value)
             _write(intact, Revision(newest + REVISION_BUMP), path, own_files.ANY)
     return files
+
+
+def _save(file: Path, content: bytes) -> None:
+    """Write damaged content to a file, which may exist only from an interrupted attempt to do the same."""
+    with _atomic_write(file, re.compile(rb"\A" + re.escape(content[:_COMPARED_BYTES]))) as temporary:
+        temporary.write_bytes(content)
 
 
 # Files
@@ -238,6 +256,8 @@ def _atomic_write(path: Path, signature: re.Pattern[bytes]) -> Iterator[Path]:
         raise StorageError(f"{path} is the store of a server")  # One that was just restored looks like a backup.
     with connections.translated(path):
         with own_files.replacing(path, signature) as temporary:
+            if signature == _BACKUP:
+                _revision_of(path)  # rejects any database that is not a backup of a known format
             yield temporary
             with temporary.open("r+b") as file:  # Windows cannot flush a read-only descriptor
                 os.fsync(file)
@@ -246,11 +266,12 @@ def _atomic_write(path: Path, signature: re.Pattern[bytes]) -> Iterator[Path]:
 
 @contextlib.contextmanager
 def _opened(path: Path) -> Iterator[sqlite3.Connection]:
-    with (
-        connections.translated(path),
-        contextlib.closing(sqlite3.connect(f"{path.absolute().as_uri()}?mode=ro", uri=True)) as connection,
-    ):
+    with connections.translated(path), contextlib.closing(_connect(path)) as connection:
         yield connection
+
+
+def _connect(path: Path) -> sqlite3.Connection:
+    return sqlite3.connect(f"{path.absolute().as_uri()}?mode=ro", uri=True)
 
 
 @contextlib.contextmanager
@@ -265,27 +286,19 @@ def _opened_backup(file: Path) -> Iterator[sqlite3.Connection]:
     if not file.is_file():
         raise StorageError(f"{file} does not exist")
     with _opened(file) as connection:
-        version = _format(connection)
-        if not version:
+        if not _is_backup(connection, file):
             raise StorageError(f"{file} is not a crdkit backup")
-        if version > queries.FORMAT:
-            raise UnknownFormat(
-                f"{file} has format {version}: this crdkit reads up to {queries.FORMAT}, use a newer one"
-            )
         _check(connection, file)
         yield connection
 
 
-def _format(connection: sqlite3.Connection) -> int:
-    """Return the format version of a backup, or 0 if the file is not a crdkit store."""
+def _is_backup(connection: sqlite3.Connection, file: Path) -> bool:
     try:
-        version: int = connection.execute("PRAGMA user_version").fetchone()[0]
-        tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
+        return queries.format_of(connection, file) > 0
     except sqlite3.DatabaseError as error:
         if error.sqlite_errorcode == sqlite3.SQLITE_NOTADB:
-            return 0
+            return False
         raise
-    return version if {"entries", "compaction"} <= tables or version > queries.FORMAT else 0
 
 
 def _check(connection: sqlite3.Connection, path: Path) -> None:

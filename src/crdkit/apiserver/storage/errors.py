@@ -27,7 +27,10 @@ class Corrupted(StorageError):
 
 
 class UnknownFormat(StorageError):
-    """A database or backup file was written by a newer crdkit, in a format that this version cannot read."""
+    """A store or a backup was written by a newer crdkit, in a format that this version cannot read."""
+
+    def __init__(self, store: object, found: int | str, newest: int) -> None:
+        super().__init__(f"{store} has format {found}: this crdkit reads up to {newest}, use a newer one")
 
 
 class Unavailable(StorageError):

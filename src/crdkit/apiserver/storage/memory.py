@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from crdkit.apiserver.storage.types import Precondition
 
 LOG_SIZE: Final = 8 * 1024 * 1024
-"""Limit on the history in bytes, regardless of its age."""
+"""Limit on the history in bytes, regardless of its age. A change counts with the value that it replaces or deletes."""
 CHANGE_OVERHEAD: Final = 250
 """Approximate size of a change in bytes, excluding its value."""
 COMPACTION_FRACTION: Final = 16
@@ -62,6 +62,7 @@ class MemoryDriver(LocalDriver):
         self._compacted = INITIAL_REVISION if reservation is None else reservation.start
         self._free_bytes, self._compaction_bytes = size, size // COMPACTION_FRACTION
         self._log: list[KeyChange] = []  # one change per revision after the compacted one
+        self._sizes: list[int] = []  # the bytes that each change in the log retains
         self._newest_of: dict[str, KeyChange] = {}
         self._earlier: dict[str, list[KeyChange]] = {}  # superseded versions, oldest first
         self._listener: Callable[[KeyChange], object] | None = None
@@ -169,9 +170,12 @@ class MemoryDriver(LocalDriver):
             self._reservation.cover(change.revision)
         self._log.append(change)
         self._expirer.observe(change)
-        self._free_bytes -= _size_of(change)
+        size = CHANGE_OVERHEAD
         if (before := self._newest_of.get(key)) is not None:
             self._earlier.setdefault(key, []).append(before)
+            size += len(before.value or b"")
+        self._sizes.append(size)
+        self._free_bytes -= size
         self._newest_of[key] = change
         if self._listener is not None:
             self._listener(change)
@@ -191,18 +195,18 @@ class MemoryDriver(LocalDriver):
         if count <= 0:
             return
         dropped = self._log[:count]
-        del self._log[:count]
-        self._free_bytes += sum(map(_size_of, dropped))
+        self._free_bytes += sum(self._sizes[:count])
+        del self._log[:count], self._sizes[:count]
         for key in {change.key for change in dropped}:
             self._compact_key(key, before)
         self._compacted = before
 
     def _compact_to_fit(self) -> None:
         before, free_bytes = self._compacted, self._free_bytes
-        for change in self._log:
+        for change, size in zip(self._log, self._sizes, strict=True):
             if free_bytes >= self._compaction_bytes:
                 break
-            before, free_bytes = change.revision, free_bytes + _size_of(change)
+            before, free_bytes = change.revision, free_bytes + size
         self._compact(before)
 
     def _compact_key(self, key: str, before: Revision) -> None:
@@ -220,7 +224,3 @@ class MemoryDriver(LocalDriver):
         del earlier[:index]
         if not earlier:
             del self._earlier[key]
-
-
-def _size_of(change: KeyChange) -> int:
-    return CHANGE_OVERHEAD + len(change.value or b"")

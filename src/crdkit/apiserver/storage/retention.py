@@ -7,6 +7,7 @@ import logging
 import time
 from collections import deque
 from collections.abc import Awaitable
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta.records import record
@@ -28,6 +29,8 @@ class Retention:
 
     age: float = 300.0
     count: int = 100_000
+    size: int = 32 * 1024 * 1024
+    """The bytes of replaced and deleted values at which SQLite compacts sooner. The memory store has its own limit."""
 
 
 DEFAULT_RETENTION: Final = Retention()
@@ -62,11 +65,15 @@ class CompactionSchedule:
         return Revision(max(aged, newest - self._retention.count, 0))
 
 
-async def compact_periodically(compact: Callable[[], Awaitable[None]]) -> None:
-    """Call ``compact`` every `INTERVAL` seconds until cancelled, logging storage errors."""
+async def compact_periodically(compact: Callable[[], Awaitable[None]], sooner: asyncio.Event | None = None) -> None:
+    """Call ``compact`` every `INTERVAL` seconds and whenever ``sooner`` is set, until cancelled. Log storage errors."""
+    sooner = sooner or asyncio.Event()
     while True:
+        sooner.clear()
         try:
             await compact()
         except StorageError as error:
             logger.warning("compaction failed, will retry: %s", error)
-        await asyncio.sleep(INTERVAL)
+        with suppress(TimeoutError):
+            async with asyncio.timeout(INTERVAL):
+                await sooner.wait()

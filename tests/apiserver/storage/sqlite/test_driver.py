@@ -23,6 +23,7 @@ from crdkit.apiserver.storage.retention import Retention
 from crdkit.apiserver.storage.sqlite import SqliteDriver, connections
 from crdkit.apiserver.storage.sqlite import driver as driver_module
 from crdkit.apiserver.storage.types import ABSENT, Compacted, Conflict, Entry, Event, EventKind, Page, Revision
+from scripts.support.waiting import eventually
 
 
 async def on_writing_connection(driver: SqliteDriver, statement: str) -> object:
@@ -263,3 +264,39 @@ async def test_writes_without_fsync_keep_their_order_around_maintenance(tmp_path
     await reopened.close()
     assert entry is not None
     assert entry.revision == revisions[-1]
+
+
+MIB = 1024 * 1024
+
+
+def size_of(directory: Path) -> int:
+    return sum(path.stat().st_size for path in directory.glob("state.db*"))
+
+
+@pytest.mark.slow
+async def test_history_is_bounded_in_bytes(tmp_path: Path) -> None:
+    driver = await SqliteDriver.open(tmp_path)
+    revision, largest = ABSENT, 0
+    for _ in range(200):
+        revision = await driver.put("/a", bytes(MIB), expected=revision)
+        largest = max(largest, size_of(tmp_path))
+    assert largest < 100 * MIB
+    await driver.compact_expired()
+    assert await driver.get("/a", at=Revision(revision - 32)) is not None
+    with pytest.raises(Compacted):
+        await driver.get("/a", at=Revision(revision - 34))
+    await driver.close()
+
+
+@pytest.mark.slow
+async def test_large_history_of_an_earlier_run_is_given_back(tmp_path: Path) -> None:
+    driver = await SqliteDriver.open(tmp_path, retention=Retention(size=1000 * MIB), fsync=False)
+    kept = await driver.put("/kept", b"1", expected=ABSENT)
+    for _ in range(60):
+        await driver.delete("/a", expected=await driver.put("/a", bytes(MIB), expected=ABSENT))
+    await driver.close()
+    assert size_of(tmp_path) > 60 * MIB
+    driver = await SqliteDriver.open(tmp_path, retention=Retention(size=2 * MIB))
+    await eventually(lambda: size_of(tmp_path) < 4 * MIB)
+    assert (await driver.read("")).entries == [Entry("/kept", b"1", kept)]
+    await driver.close()

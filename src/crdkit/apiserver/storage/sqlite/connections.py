@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from crdkit.apiserver.storage.errors import Corrupted, DiskFull, ReadOnly, StorageError, UnknownFormat
+from crdkit.apiserver.storage.errors import Corrupted, DiskFull, ReadOnly, StorageError
 from crdkit.apiserver.storage.sqlite import queries
 from crdkit.system import SYSTEM, own_files
 
@@ -47,13 +47,10 @@ def create(path: Path) -> sqlite3.Connection:
             queries.check_is_store(connection, path)
             connection.execute("PRAGMA journal_mode = WAL")
             connection.execute(f"PRAGMA busy_timeout = {WRITE_BUSY_TIMEOUT_MS}")
-            version = queries.migrate(connection)
+            queries.migrate(connection)
         except BaseException:
             connection.close()
             raise
-    if version > queries.FORMAT:
-        connection.close()
-        raise UnknownFormat(f"{path} has format {version}: this crdkit reads up to {queries.FORMAT}, use a newer one")
     return connection
 
 

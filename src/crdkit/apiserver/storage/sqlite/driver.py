@@ -7,6 +7,7 @@ import contextlib
 import functools
 import logging
 import sqlite3
+import threading
 import time
 from collections import deque
 from concurrent.futures import ThreadPoolExecutor
@@ -26,6 +27,7 @@ from crdkit.apiserver.storage.sqlite.committer import Committer, Job
 from crdkit.apiserver.storage.sqlite.integrity import IntegrityCheck
 from crdkit.apiserver.storage.sqlite.readers import Readers
 from crdkit.apiserver.storage.types import (
+    ABSENT,
     Entry,
     Event,
     FutureRevision,
@@ -51,6 +53,12 @@ ROW_OVERHEAD: Final = 8 * 1024
 COMPACTION_STEP: Final = 500
 """Revisions compacted per transaction, which bounds how long writes wait."""
 
+COMPACTION_STEP_SIZE: Final = 4 * 1024 * 1024
+"""Approximate bytes compacted per transaction. Some builds of SQLite overwrite them, through the write-ahead log."""
+
+COMPACTION_TRIGGER_SIZE: Final = 8 * 1024 * 1024
+"""Bytes of written values after which the size of the history is checked without waiting for the next interval."""
+
 CHECK_AFTER: Final = 2.0
 """Seconds before the integrity check starts, so that it does not slow down start-up or short-lived servers."""
 
@@ -61,15 +69,16 @@ class SqliteDriver(LocalDriver):
     By default, a write returns only after it has been flushed to disk. History survives restarts.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 (only `open` calls this)
         self,
         path: Path,
         lock: DirectoryLock,
         connection: sqlite3.Connection,
         state: Page,
-        schedule: CompactionSchedule,
+        retention: Retention,
         ttl: TimeToLive | None,
         *,
+        clock: Callable[[], float],
         fsync: bool,
     ) -> None:
         self._loop = asyncio.get_running_loop()
@@ -78,7 +87,11 @@ class SqliteDriver(LocalDriver):
         self._path = path
         self._lock = lock
         self._connection = connection
-        self._schedule = schedule
+        self._schedule = CompactionSchedule(retention, clock=clock)
+        self._history_size = retention.size
+        self._measured_revision = ABSENT
+        self._unmeasured_bytes = 0
+        self._has_grown = asyncio.Event()
         self._fsync = fsync
         self._revisions = {entry.key: entry.revision for entry in state.entries}
         self._committer = Committer(connection, path, self._on_done)
@@ -88,15 +101,19 @@ class SqliteDriver(LocalDriver):
         self._readers = Readers(path)
         self._checkpointer = ThreadPoolExecutor(1, thread_name_prefix="crdkit-checkpoint")
         self._checkpoint_connection: sqlite3.Connection | None = None
+        self._checkpoint_lock = threading.Lock()
         self._listener: Callable[[KeyChange], object] | None = None
-        self._wal_bytes = _size(path.with_name(path.name + "-wal"))
+        self._wal_path = path.with_name(path.name + "-wal")
+        self._wal_bytes = _size(self._wal_path)
         self._checkpointing: asyncio.Task[None] | None = None
         self._closed = False
         self._expirer = Expirer(self, ttl)
         if ttl is not None:
             self._resume_expiry(state, queries.ages(connection, ttl.prefix))
         self._committer.start()
-        self._compactor = asyncio.create_task(compact_periodically(self.compact_expired), name="storage compaction")
+        self._compactor = asyncio.create_task(
+            compact_periodically(self.compact_expired, self._has_grown), name="storage compaction"
+        )
         self._check = IntegrityCheck(path)
         self._checking = asyncio.create_task(self._verify(), name="storage check")
         self._check_started = False
@@ -127,7 +144,7 @@ class SqliteDriver(LocalDriver):
             with connections.translated(path):
                 if not fsync:
                     connection.execute("PRAGMA synchronous = OFF")
-                return cls(path, lock, connection, state, CompactionSchedule(retention, clock=clock), ttl, fsync=fsync)
+                return cls(path, lock, connection, state, retention, ttl, clock=clock, fsync=fsync)
         except BaseException:
             connection.close()
             lock.release()
@@ -175,8 +192,16 @@ class SqliteDriver(LocalDriver):
             raise FutureRevision(self._revision)
         oldest = await self._readers.run(queries.compacted)
         while oldest < before:
-            oldest = Revision(min(oldest + COMPACTION_STEP, before))
+            upto = Revision(min(oldest + COMPACTION_STEP, before))
+            full = await self._revision_beyond(COMPACTION_STEP_SIZE, upto, backwards=False)
+            oldest = full or upto
             await self._job(functools.partial(queries.compact, upto=oldest))
+            if full or _size(self._wal_path) > connections.WAL_SIZE_LIMIT:
+                await self._job(lambda _: self._copy_log("RESTART"))
+
+    async def _revision_beyond(self, size: int, upto: Revision, *, backwards: bool) -> Revision | None:
+        query = functools.partial(queries.revision_beyond, size=size, upto=upto, backwards=backwards)
+        return await self._readers.run(query)
 
     @override
     async def close(self) -> None:
@@ -284,6 +309,9 @@ class SqliteDriver(LocalDriver):
             if self._listener is not None:
                 self._listener(change)
             self._wal_bytes += len(change.value or b"") + ROW_OVERHEAD
+            self._unmeasured_bytes += len(change.value or b"")
+        if self._unmeasured_bytes > COMPACTION_TRIGGER_SIZE:
+            self._has_grown.set()
         if self._wal_bytes > CHECKPOINT_SIZE and self._checkpointing is None and not self._closed:
             self._wal_bytes = 0
             self._checkpointing = asyncio.create_task(self._checkpoint(), name="storage checkpoint")
@@ -304,7 +332,7 @@ class SqliteDriver(LocalDriver):
             self._checkpointing = None
 
     def _copy_log(self, mode: str) -> None:
-        with connections.translated(self._path):
+        with self._checkpoint_lock, connections.translated(self._path):
             if self._checkpoint_connection is None:
                 self._checkpoint_connection = connections.connect(self._path)
             queries.checkpoint(self._checkpoint_connection, mode)
@@ -327,8 +355,20 @@ class SqliteDriver(LocalDriver):
             logger.warning("the integrity check could not run: %s", error)
 
     async def compact_expired(self) -> None:
-        """Delete the old versions of objects that the retention settings no longer require."""
-        await self.compact(self._schedule.mark(self._revision))
+        """Delete the old versions of objects that the retention settings no longer require, and free their space."""
+        newest = self._revision
+        before = self._schedule.mark(newest)
+        self._unmeasured_bytes = 0
+        if newest != self._measured_revision:
+            before = max(before, await self._revision_beyond(self._history_size, newest, backwards=True) or before)
+        await self.compact(before)
+        self._measured_revision = newest
+        # Writes wait while the file shrinks, so a few free pages are left for them to use again.
+        shrinks = await self._readers.run(functools.partial(queries.is_mostly_free, spare=self._history_size // 2))
+        if shrinks:
+            await self._job(queries.shrink)
+        if shrinks or _size(self._wal_path) > connections.WAL_SIZE_LIMIT:  # A reader may have held up checkpoints.
+            await self._job(lambda _: self._copy_log("TRUNCATE"))
 
 
 def _prepare(directory: Path) -> tuple[DirectoryLock, sqlite3.Connection, Page]:

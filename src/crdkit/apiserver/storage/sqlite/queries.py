@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apiserver.storage.errors import Corrupted, StorageError
+from crdkit.apiserver.storage.errors import Corrupted, StorageError, UnknownFormat
 from crdkit.apiserver.storage.keys import prefix_end
 from crdkit.apiserver.storage.types import (
     INITIAL_REVISION,
@@ -76,30 +76,43 @@ _READ: Final = f"""
 """  # noqa: S608 - a constant
 """Selects by key but fetches by revision, which is the order on disk."""
 
+_BYTES_REACHED: Final = """
+    SELECT revision FROM (
+        SELECT new.revision, sum(length(old.value)) OVER (ORDER BY new.revision {order}) AS total
+        FROM entries AS new JOIN entries AS old ON old.revision = new.previous
+        WHERE new.revision > ? AND new.revision <= ?
+    ) WHERE total > ? LIMIT 1
+"""
+
 _key = attrgetter("key")
 
 Row = tuple[Revision, str, Revision, bool, bytes, int, float]
 """Revision, key, previous, deleted, value, checksum, write time."""
 
 
+def format_of(connection: sqlite3.Connection, path: Path) -> int:
+    """Return the format of the store or backup at a path, or 0 if it is another database. Raises `UnknownFormat`."""
+    version = _number(connection, "PRAGMA user_version")
+    if version > FORMAT:
+        raise UnknownFormat(path, version, FORMAT)
+    columns = [name for _, name, *_ in connection.execute("PRAGMA table_info(entries)")]
+    return max(version, 0) if columns[:5] == ["revision", "key", "previous", "deleted", "value"] else 0
+
+
 def check_is_store(connection: sqlite3.Connection, path: Path) -> None:
-    """Raise `StorageError` if the database at a path has tables, but is not a store of any format."""
-    if _number(connection, "SELECT count(*) FROM sqlite_master") and not _number(connection, "PRAGMA user_version"):
+    """Raise `StorageError` if the database at a path has tables, but is not a store that this version can read."""
+    if not format_of(connection, path) and _number(connection, "SELECT count(*) FROM sqlite_master"):
         raise StorageError(f"{path}: it exists, and crdkit did not create it")
 
 
-def migrate(connection: sqlite3.Connection) -> int:
-    """Create the database tables or upgrade them to the current format, and return the file's format version.
-
-    A file written by a newer crdkit is left alone. The result is then above `FORMAT`, and the caller must reject it.
-    """
+def migrate(connection: sqlite3.Connection) -> None:
+    """Create the tables of a database that `check_is_store` accepts, or upgrade them to the current format."""
     version = _number(connection, "PRAGMA user_version")
     if version == 0:
         connection.executescript(_SCHEMA)
     elif version == 1:
         connection.create_function("initial_checksum", 3, _initial_checksum)
         connection.executescript(_UPGRADE_FROM_1)
-    return max(version, FORMAT)
 
 
 def _initial_checksum(key: bytes, value: bytes, deleted: bool) -> int | None:
@@ -255,6 +268,27 @@ def recent(connection: sqlite3.Connection, count: int, size: int) -> tuple[Revis
     return oldest, events
 
 
+def revision_beyond(connection: sqlite3.Connection, size: int, *, upto: Revision, backwards: bool) -> Revision | None:
+    """Return the write at which the replaced and deleted values in the history add up to more than ``size`` bytes.
+
+    The sum runs from the oldest write to ``upto``, or ``backwards``. The result is None if the history is smaller.
+    """
+    query = _BYTES_REACHED.format(order="DESC" if backwards else "ASC")
+    row = connection.execute(query, (compacted(connection), upto, size)).fetchone()
+    return Revision(row[0]) if row else None
+
+
+def is_mostly_free(connection: sqlite3.Connection, spare: int) -> bool:
+    """Return whether the unused pages are over two thirds of the file, and more than ``spare`` bytes."""
+    free, total = (_number(connection, f"PRAGMA {name}") for name in ("freelist_count", "page_count"))
+    return free > 2 * (total - free) and free * _number(connection, "PRAGMA page_size") > spare
+
+
+def shrink(connection: sqlite3.Connection) -> None:
+    """Give the unused pages back to the file system. This rewrites all others, through the write-ahead log."""
+    connection.execute("VACUUM")
+
+
 def compact(connection: sqlite3.Connection, upto: Revision) -> None:
     """Discard old history: delete the rows that no read at revision ``upto`` or later needs, in one transaction."""
     connection.execute("BEGIN IMMEDIATE")
@@ -277,7 +311,7 @@ def compact(connection: sqlite3.Connection, upto: Revision) -> None:
 def checkpoint(connection: sqlite3.Connection, mode: str) -> None:
     """Copy SQLite's write-ahead log into the database file, as far as active readers allow.
 
-    ``mode`` is the argument of ``PRAGMA wal_checkpoint``: ``PASSIVE`` or ``RESTART``.
+    ``mode`` is the argument of ``PRAGMA wal_checkpoint``: ``PASSIVE``, ``RESTART`` or ``TRUNCATE``.
     """
     connection.execute(f"PRAGMA wal_checkpoint({mode})").fetchall()
 
