@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import json
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -12,6 +13,7 @@ import pytest
 from click.testing import CliRunner
 
 from crdkit.apiserver.storage.errors import StorageError
+from crdkit.apiserver.storage.etcd.settings import Endpoint
 from crdkit.cli.main import main
 from scripts.support.etcd import Etcd
 from scripts.support.server_process import ServerProcess, get, server_process
@@ -106,3 +108,25 @@ def test_empty_endpoints_do_not_select_the_data_directory(endpoints: str, tmp_pa
     code, message = crdkit("storage", "restore", __file__, "--data-dir", str(tmp_path), "--etcd-endpoints", endpoints)
     assert code == 2
     assert "expected at least one URL" in message
+
+
+@pytest.mark.slow
+@needs_etcd
+@pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])
+def test_loopback_is_never_proxied(etcd: Etcd, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, host: str) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as proxy:
+        for name in ("grpc_proxy", "https_proxy", "http_proxy"):
+            monkeypatch.setenv(name, f"http://127.0.0.1:{proxy.getsockname()[1]}")
+        for name in ("no_proxy", "no_grpc_proxy"):
+            monkeypatch.delenv(name, raising=False)
+        options = ("--etcd-endpoints", etcd.endpoint.replace("127.0.0.1", host), "--etcd-prefix", "/empty")
+        assert "the store has no objects" in crdkit("storage", "backup", str(tmp_path / "backup"), *options)[1]
+        proxy.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            proxy.accept()
+
+
+def test_loopback_endpoints() -> None:
+    local = ["LOCALHOST", "127.9.9.9:1", "[::1]", "https://[::ffff:127.0.0.1]:1"]
+    remote = ["10.0.0.1", "localhost.example.com", "[2001:db8::1]"]
+    assert [address for address in (*local, *remote) if Endpoint.parse(address).is_loopback] == local

@@ -50,7 +50,7 @@ def install(store, cluster, spec):
     crd["metadata"] |= {"uid": str(uuid.uuid4()), "generation": 1, "creationTimestamp": "2020-01-01T00:00:00Z"}
 
     async def put():
-        driver = await EtcdDriver.open(store.settings())
+        driver = await EtcdDriver.open(store.settings(is_shared=True))
         key = f"/registry/apiextensions.k8s.io/customresourcedefinitions/{crd['metadata']['name']}"
         await driver.put(key, json.dumps(crd).encode(), expected=ABSENT)
         await driver.close()

@@ -16,6 +16,7 @@ from crdkit.apiserver.controllers.manager import ControllerSet
 from crdkit.apiserver.directories import REVISIONS, STORE
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.settings import Settings
+from crdkit.apiserver.storage.errors import StorageError
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.storage.expiry import TimeToLive
 from crdkit.apiserver.storage.fencing import fence
@@ -31,7 +32,7 @@ async def open_store(settings: Settings) -> LocalDriver | SharedDriver:
     options = settings.options
     ttl = TimeToLive(EVENT.prefix, options["event_ttl"]) if options["event_ttl"] else None
     if etcd := EtcdSettings.from_options(options):
-        return await _connect(etcd, settings.kube, ttl)
+        return await _connect(etcd, settings.kube, ttl, writes=True)
     if options["memory"]:
         from crdkit.apiserver.storage.memory import MemoryDriver
         from crdkit.apiserver.storage.reservation import RevisionReservation
@@ -43,20 +44,25 @@ async def open_store(settings: Settings) -> LocalDriver | SharedDriver:
 
 
 @asynccontextmanager
-async def open_etcd(etcd: EtcdSettings, kube: KubeVersion) -> AsyncIterator[Driver]:
+async def open_etcd(etcd: EtcdSettings, kube: KubeVersion, *, writes: bool) -> AsyncIterator[Driver]:
     """Connect to etcd for a backup or restore, without compacting it. Raises `StorageError`."""
-    driver = await _connect(replace(etcd, compacts=False), kube, TimeToLive(EVENT.prefix, DEFAULT_OPTIONS["event_ttl"]))
+    ttl = TimeToLive(EVENT.prefix, DEFAULT_OPTIONS["event_ttl"])
+    driver = await _connect(replace(etcd, compacts=False), kube, ttl, writes=writes)
     try:
         yield driver
     finally:
         await driver.close()
 
 
-async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None) -> SharedDriver:
+async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None, *, writes: bool) -> SharedDriver:
     from crdkit.apiserver.resources.stored_values import StoredValueDecoder
     from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 
-    return await EtcdDriver.open(etcd, decoder=StoredValueDecoder(kube), ttl=ttl)
+    driver = await EtcdDriver.open(etcd, decoder=StoredValueDecoder(kube), ttl=ttl)
+    if writes and driver.client.write_ban:
+        await driver.close()
+        raise StorageError(driver.client.write_ban)
+    return driver
 
 
 class ElectedControllers:

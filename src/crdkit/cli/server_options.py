@@ -53,20 +53,27 @@ def server_options(entry_point: EntryPoint, **overrides: Mapping[str, Any]) -> C
     return add
 
 
-def etcd_options(command: _Command) -> _Command:
-    """Add the options for a connection to etcd to a command, which receives ``etcd``: `EtcdSettings` or None."""
+def etcd_options(*more: str) -> Callable[[_Command], _Command]:
+    """Return a decorator that adds the options for a connection to etcd, and ``more`` of its options, to a command.
 
-    @options.combine(*map(options.declared, _ETCD_CONNECTION))
-    @functools.wraps(command)
-    def wrapper(**values: Any) -> Any:
-        etcd = EtcdSettings.from_options(take(values, _ETCD_CONNECTION))
-        if etcd:
-            options.reject_unused("cannot be used with --etcd-endpoints", "data_dir")
-        else:
-            options.reject_unused("needs --etcd-endpoints", "kube_version")
-        return command(etcd=etcd, **values)
+    The command receives them as ``etcd``: `EtcdSettings` or None.
+    """
+    names = (*_ETCD_CONNECTION, *more)
 
-    return wrapper
+    def add(command: _Command) -> _Command:
+        @options.combine(*map(options.declared, names))
+        @functools.wraps(command)
+        def wrapper(**values: Any) -> Any:
+            etcd = EtcdSettings.from_options(take(values, names))
+            if etcd:
+                options.reject_unused("cannot be used with --etcd-endpoints", "data_dir")
+            else:
+                options.reject_unused("needs --etcd-endpoints", "kube_version")
+            return command(etcd=etcd, **values)
+
+        return wrapper
+
+    return add
 
 
 def take(values: dict[str, Any], names: Iterable[str]) -> Options:

@@ -347,7 +347,7 @@ class Options(ServerOptions, total=False):
     etcd_shared: Annotated[
         Flag,
         _storage(
-            "Share etcd with a real cluster, and leave compaction to it.",
+            "Write to the etcd of a real cluster, and leave compaction to that.",
             needs=("etcd_endpoints",),
         ),
     ]

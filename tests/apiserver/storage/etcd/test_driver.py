@@ -77,12 +77,12 @@ async def events(cache: Cache, count: int, after: Revision) -> list[Event]:
 
 async def test_key_layout_matches_kube_apiserver(etcd: Etcd) -> None:
     driver = await EtcdDriver.open(etcd.settings(compacts=False))
-    await raw_put(driver, "compact_rev_key", b"7")
+    await raw_put(driver, "outside_the_prefix", b"7")
     key = "/registry/example.com/shirts/default/blue"
     await driver.put(key, b'{"spec":{}}', expected=ABSENT)
     assert await raw(driver, key) == {key: b'{"spec":{}}'}
     assert [entry.key for entry in (await driver.read("")).entries] == [key]
-    assert await raw(driver, "compact_rev_key") == {"compact_rev_key": b"7"}
+    assert await raw(driver, "outside_the_prefix") == {"outside_the_prefix": b"7"}
     await driver.close()
 
 

@@ -33,6 +33,7 @@ LEASE_REVOKE: Final = "/etcdserverpb.Lease/LeaseRevoke"
 STATUS: Final = "/etcdserverpb.Maintenance/Status"
 _LEASE_KEEP_ALIVE: Final = "/etcdserverpb.Lease/LeaseKeepAlive"
 _WATCH: Final = "/etcdserverpb.Watch/Watch"
+_READS: Final = (RANGE, STATUS)
 
 CALL_TIMEOUT: Final = 10.0
 """Seconds allowed for a call, including retries."""
@@ -96,6 +97,8 @@ class Client:
         credentials = _credentials(settings)
         self._channels = [_channel(endpoint, credentials) for endpoint in settings.endpoints]
         self._unary_method = cache(lambda channel, method: channel.unary_unary(method))
+        self.write_ban = ""
+        """If this is set, `call` sends only reads, and raises this message for everything else."""
         self._member = 0
         self._streams: set[Any] = set()
         self._closed = False
@@ -112,6 +115,8 @@ class Client:
         Raises `OutOfRange` for a compacted or future revision, `Unavailable` if the request may have taken effect or
         etcd is unreachable, and `StorageError` for other failures.
         """
+        if method not in _READS:
+            self.require_writable()
         loop = asyncio.get_running_loop()
         deadline = loop.time() + seconds
         repeated = False
@@ -127,6 +132,11 @@ class Client:
                 if not retry or deadline - loop.time() <= 2 * _RETRY_DELAY:
                     raise self._convert_error(error, maybe_executed=repeated) from error
             await asyncio.sleep(_RETRY_DELAY)
+
+    def require_writable(self) -> None:
+        """Raise `StorageError` if there is a `write_ban`."""
+        if self.write_ban:
+            raise StorageError(self.write_ban)
 
     async def _attempt(self, method: str, request: bytes, seconds: float) -> bytes:
         if self._closed:
@@ -250,11 +260,10 @@ async def _unless_interrupted(operation: Coroutine[Any, Any, T], interruption: a
 
 
 def _channel(endpoint: Endpoint, credentials: grpc.ChannelCredentials | None) -> grpc.aio.Channel:
+    options = (*_CHANNEL_OPTIONS, ("grpc.enable_http_proxy", int(not endpoint.is_loopback)))
     if endpoint.encrypted:
-        return grpc.aio.secure_channel(
-            endpoint.target, credentials or grpc.ssl_channel_credentials(), options=_CHANNEL_OPTIONS
-        )
-    return grpc.aio.insecure_channel(endpoint.target, options=_CHANNEL_OPTIONS)
+        return grpc.aio.secure_channel(endpoint.target, credentials or grpc.ssl_channel_credentials(), options=options)
+    return grpc.aio.insecure_channel(endpoint.target, options=options)
 
 
 def _credentials(settings: EtcdSettings) -> grpc.ChannelCredentials | None:

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
-from crdkit.apiserver.storage.errors import StorageClosed, StorageError, Unavailable
+from crdkit.apiserver.storage.errors import StorageClosed, StorageError, Unavailable, UnknownFormat
 from crdkit.apiserver.storage.etcd import client as calls
-from crdkit.apiserver.storage.etcd import messages
+from crdkit.apiserver.storage.etcd import messages, real_cluster
 from crdkit.apiserver.storage.etcd.client import Client, OutOfRange
 from crdkit.apiserver.storage.etcd.handshake import explain_handshake_failure
 from crdkit.apiserver.storage.etcd.keyspace import Keyspace, ValueDecoder
@@ -57,6 +57,10 @@ RESUME_DELAY: Final = 0.2
 RECENT_SECONDS: Final = 2.0
 """Timeout for loading recent history. The server can start without it."""
 
+FORMAT: Final = 2
+"""The version of the keys and values. A later one has its number in `_FORMAT_KEY`, and this one needs no key."""
+
+_FORMAT_KEY: Final = b"crdkit/format"
 _EVERYTHING: Final = Range(messages.UNBOUNDED, messages.UNBOUNDED)
 _SCRATCH_KEY: Final = b"/crdkit/first"
 """A scratch key, written to advance the revision of a new etcd."""
@@ -77,7 +81,7 @@ class EtcdDriver(SharedDriver):
         self._keyspace = keyspace
         self._schedule = schedule
         self._leases = LeasePool(self.client, ttl)
-        self._compacts = settings.compacts
+        self._settings = settings
         self._closed = False
         self._compactor: asyncio.Task[None] | None = None
 
@@ -92,7 +96,9 @@ class EtcdDriver(SharedDriver):
         retention: Retention = DEFAULT_RETENTION,
         clock: Callable[[], float] = time.monotonic,
     ) -> EtcdDriver:
-        """Connect to etcd and check its version and our permissions. Raises `StorageError`.
+        """Connect to etcd and check its version, its format and our permissions. Raises `StorageError`.
+
+        Unless ``settings.is_shared``, every write fails from the moment that a kube-apiserver's key is seen.
 
         ``decoder`` converts values that kube-apiserver wrote, such as protobuf, to JSON. ``ttl`` makes some keys
         expire, and ``retention`` limits how long old revisions are kept. ``key_root`` is the prefix of the keys that
@@ -111,7 +117,10 @@ class EtcdDriver(SharedDriver):
     async def _initialize(self) -> None:
         newest = await self.revision()
         await self._check_permissions()
-        if self._compacts:
+        await self._check_format()
+        if not self._settings.is_shared and (marker := await real_cluster.find_marker(self.client)):
+            self._ban_writes(marker)
+        if self._settings.compacts:
             await self._advance_revision(newest)
             self._compactor = asyncio.create_task(compact_periodically(self.compact_expired), name="storage compaction")
 
@@ -135,6 +144,17 @@ class EtcdDriver(SharedDriver):
                 if response.canceled:
                     raise StorageError(f"the etcd user needs permission to watch all keys: {response.reason}")
                 return
+
+    async def _check_format(self) -> None:
+        for pair in (await self._range(Range(self._keyspace.prefix + _FORMAT_KEY), None)).entries:
+            if (version := pair.value.decode(errors="replace")) != str(FORMAT):
+                raise UnknownFormat(self._settings, version, FORMAT)
+
+    def _ban_writes(self, marker: KeyValue) -> None:
+        self.client.write_ban = (
+            f"a kube-apiserver uses this etcd or has used it (it has the key {marker.key.decode(errors='replace')});"
+            " crdkit writes to it only with --etcd-shared"
+        )
 
     async def _advance_revision(self, newest: Revision) -> None:
         """Make ``resourceVersion=1`` count as too old on a fresh etcd, as it does on a real cluster.
@@ -367,6 +387,9 @@ class EtcdDriver(SharedDriver):
             raise Compacted(Revision(response.compacted))
         if response.canceled:
             raise Unavailable(f"etcd has ended a watch: {response.reason}")
+        if not self._settings.is_shared:  # A kube-apiserver can start after this server.
+            for marker in filter(real_cluster.is_marker, (event.entry for event in response.events)):
+                self._ban_writes(marker)
         if response.created and response.revision < after and (newest := await self.revision()) < after:
             raise FutureRevision(newest)
 

@@ -98,9 +98,9 @@ class LeaseResponse:
 # Requests
 
 
-def range_(keys: Range, *, revision: int = 0, limit: int = 0) -> bytes:
+def range_(keys: Range, *, revision: int = 0, limit: int = 0, keys_only: bool = False) -> bytes:
     """Encode an etcd RangeRequest that reads ``keys``. ``revision`` 0 means the latest, and ``limit`` 0 means all."""
-    numbers = _number(3, limit) + _number(4, revision)
+    numbers = _number(3, limit) + _number(4, revision) + _number(8, keys_only)
     return _bytes(1, keys.start) + _bytes(2, keys.end) + numbers
 
 

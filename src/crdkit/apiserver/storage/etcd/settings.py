@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 from pathlib import Path
 from typing import Final
 from urllib.parse import urlsplit
@@ -46,6 +47,16 @@ class Endpoint:
         host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
         return cls(f"{host}:{port}", url.scheme == "https")
 
+    @property
+    def is_loopback(self) -> bool:
+        """Whether the member is on this machine, so that no proxy may be used for it, as in Go."""
+        host = self.target.rpartition(":")[0].strip("[]")
+        try:
+            address = ipaddress.ip_address(host)
+        except ValueError:
+            return host == "localhost"
+        return (getattr(address, "ipv4_mapped", None) or address).is_loopback
+
 
 @record(kw_only=True)
 class EtcdSettings:
@@ -59,6 +70,8 @@ class EtcdSettings:
     key: Path | None = None
     compacts: bool = True
     """Whether this server compacts etcd. Off when a kube-apiserver does."""
+    is_shared: bool = False
+    """Whether the user allows writes to an etcd that a kube-apiserver uses."""
 
     @classmethod
     def from_options(cls, options: Options) -> EtcdSettings | None:
@@ -78,6 +91,7 @@ class EtcdSettings:
             certificate=optional_path(options["etcd_certfile"]),
             key=optional_path(options["etcd_keyfile"]),
             compacts=not options["etcd_shared"],
+            is_shared=options["etcd_shared"],
         )
 
     def __str__(self) -> str:

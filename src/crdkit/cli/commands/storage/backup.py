@@ -21,7 +21,7 @@ from crdkit.cli.server_options import etcd_options
 )
 @click.argument("file", type=options.FILE)
 @options.declared("data_dir")
-@etcd_options
+@etcd_options()
 @options.kube_version
 def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube_version: KubeVersion) -> None:
     """Write a consistent snapshot of all objects to FILE. The server can keep running.
@@ -40,6 +40,5 @@ def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube
 
 
 async def _back_up_etcd(etcd: EtcdSettings, file: Path, kube: KubeVersion) -> int:
-
-    async with open_etcd(etcd, kube) as driver:
+    async with open_etcd(etcd, kube, writes=False) as driver:
         return await back_up(driver, file)

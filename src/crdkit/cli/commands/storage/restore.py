@@ -24,7 +24,7 @@ from crdkit.cli.server_options import etcd_options
 )
 @click.argument("file", type=options.INPUT_FILE)
 @options.declared("data_dir")
-@etcd_options
+@etcd_options("etcd_shared")
 @options.kube_version
 @click.option("--replace", is_flag=True, help="Replace all existing objects.")
 def restore(
@@ -48,6 +48,5 @@ def restore(
 
 
 async def _restore_etcd(file: Path, etcd: EtcdSettings, kube: KubeVersion, *, replace: bool) -> int:
-
-    async with open_etcd(etcd, kube) as driver:
+    async with open_etcd(etcd, kube, writes=True) as driver:
         return await restore_driver(file, driver, replace=replace)
