@@ -138,6 +138,9 @@ class Resource(ABC):
         """
         return 1
 
+    def check_replaceable(self, entry: Entry) -> None:  # noqa: B027 (a CRD's schema is the same in each release)
+        """Raise `StatusError` if a write would lose a field that another Kubernetes release has stored in an entry."""
+
     def preconditions(self) -> list[Precondition]:
         """Return the conditions that storage must check when it commits a write to this resource.
 

@@ -88,12 +88,14 @@ class Store:
         """Store an encoded object if ``key`` is still at revision ``expected`` (0 to create), and return the entry.
 
         Raises `Conflict` if the revision differs, `StatusError` if the object is too large, `ResourceChanged` if the
-        spec of its CRD has changed, or the error of one of the ``guards``.
+        spec of its CRD has changed, or the error of `Resource.check_replaceable` or of one of the ``guards``.
 
         ``canonical=True`` lets responses reuse the stored bytes. Pass it only if they need no conversion, pruning or
         defaulting.
         """
         limits.check_size(key, encoded.data, expected)
+        if expected and (replaced := self.cache.inherited(key)):
+            resource.check_replaceable(replaced)
         write = _guarded(resource, guards, key, partial(self.cache.put, key, encoded.data, expected=expected))
         revision = await (resource.serializations.track_write(key, encoded, write) if canonical else write)
         self._claim(resource.info, key, revision)

@@ -6,17 +6,20 @@ needs no conversion: kube-apiserver can read the JSON and the v1 CRDs that crdki
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Final
 
 from crdkit.apiextensions.crd import decoding, defaulting, v1beta1
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.decoding import normalize
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, known_kinds
 from crdkit.apimachinery.scheme.protobuf import envelope
+from crdkit.apimachinery.scheme.types import type_name_for_kind
 from crdkit.apiserver.auth.service_accounts import key_source
 from crdkit.apiserver.resources.builtin.resource import BuiltinResource
+from crdkit.apiserver.resources.builtin.unknown_fields import find_unknown_field
 from crdkit.apiserver.resources.core.service.allocator import SHARD_PREFIX
 
 _ENCRYPTED: Final = b"k8s:enc:"
@@ -38,8 +41,10 @@ class StoredValueDecoder:
         self._prefixes = (
             key_source.STORAGE_PREFIX,
             SHARD_PREFIX,
-            *(kind.prefix for kind in known_kinds(kube) if kind.prefix),
+            # A backup must also have the objects of the kinds that only another release serves.
+            *{kind.prefix for release in SUPPORTED for kind in known_kinds(release) if kind.prefix},
         )
+        self._newest = StoredValueDecoder(SUPPORTED[-1]) if kube[:2] < SUPPORTED[-1][:2] else None
 
     def handles(self, key: str) -> bool:
         """Return whether an etcd key holds a custom resource, a built-in kind that crdkit serves, or crdkit's state.
@@ -53,6 +58,8 @@ class StoredValueDecoder:
         """Convert a stored value to JSON. Raises `ValueError` if it is corrupt, encrypted or of an unknown kind."""
         try:
             obj = self._parse(value)
+            if self._newest and value.startswith(envelope.MAGIC) and self._newest.knows_more(value, self._kube):
+                return self._newest.decode(key, value)
             is_legacy_crd = obj["apiVersion"] == v1beta1.API_VERSION
             if is_legacy_crd or value.startswith(envelope.MAGIC):
                 obj = self._normalize(v1beta1.to_v1(obj) if is_legacy_crd else obj)
@@ -64,6 +71,14 @@ class StoredValueDecoder:
         except (KeyError, TypeError) as error:
             raise ValueError(f"missing or malformed field: {error}") from error
         return value.removesuffix(b"\n")
+
+    def knows_more(self, value: bytes, older: KubeVersion) -> bool:
+        """Return whether a protobuf value has a field that this release decodes, and that an older one would skip."""
+        with suppress(ValueError, KeyError):  # Only one of the two releases has this API version.
+            obj = self._parse(value)
+            type_name = type_name_for_kind(obj["apiVersion"], obj["kind"])
+            return find_unknown_field(normalize(type_name, obj, kube=self._kube), type_name, older) is not None
+        return False
 
     def _parse(self, value: bytes) -> Json:
         if value.startswith(b"{"):

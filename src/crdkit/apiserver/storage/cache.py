@@ -87,6 +87,7 @@ class Cache:
         self._history = History(ABSENT)
         self.revision = ABSENT
         """The revision of the cached state."""
+        self._first_revision = ABSENT
         self._entries: dict[str, Entry] = {}
         self._sorted: SortedChunks = SortedChunks()
         self._watchers = Watchers()
@@ -109,7 +110,7 @@ class Cache:
         self._history = History(min(oldest, page.revision), loaded, count=count, size=size)
         self._entries = {entry.key: entry for entry in page.entries}
         self._sorted = SortedChunks(page.entries)
-        self.revision = page.revision
+        self.revision = self._first_revision = page.revision
         self.live = True
         if self._shared is not None:
             self._follower = asyncio.create_task(self._follow(self._shared), name="storage cache")
@@ -139,6 +140,11 @@ class Cache:
         if key in self._unreadable:
             raise Corrupted(self._unreadable[key])
         return self._entries.get(key)
+
+    def inherited(self, key: str) -> Entry | None:
+        """Return the entry for a key if another server may have written it, or this one in an earlier run."""
+        entry = self._entries.get(key)
+        return entry if entry and (self.shared or entry.revision <= self._first_revision) else None
 
     def missing(self, keys: Iterable[str]) -> set[str]:
         """Return those of ``keys`` that do not exist."""

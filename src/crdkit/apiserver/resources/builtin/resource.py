@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.status import internal_error
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import DecodeError
@@ -29,6 +30,8 @@ from crdkit.apiserver.resources.builtin.codec import BuiltinCodec, internal_pack
 from crdkit.apiserver.resources.builtin.strategies import strategy_class
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.apiserver.resources.builtin.streaming import reject_connection
+from crdkit.apiserver.resources.builtin.unknown_fields import find_unknown_field
+from crdkit.apiserver.storage.types import Entry
 from crdkit.options.declarations import Options
 from crdkit.options.values import DEFAULT_OPTIONS
 
@@ -80,6 +83,15 @@ class BuiltinResource(Resource):
         # Strategies may add fields in any order and leave empty ones behind.
         content = normalize(self._stored_kind.type_name, stored | {"metadata": {}}, kube=self.info.kube)
         return self.serializations.encode(content | {"metadata": stored["metadata"]})
+
+    @override
+    def check_replaceable(self, entry: Entry) -> None:
+        kube = self.info.kube
+        if field := find_unknown_field(json.decode(entry.value), self._stored_kind.type_name, kube):
+            raise internal_error(
+                f"{entry.key} has the field {field}, which a write would lose because Kubernetes {kube} lacks it;"
+                " start the server with the --kube-version that stored the object"
+            )
 
     @cached_property
     def _other_versions(self) -> dict[str, BuiltinResource]:
