@@ -284,6 +284,11 @@ def test_write_that_is_only_a_dry_run(apps: Apps, faults: Faults) -> None:
     assert_keeps_old_version(apps, "the server has accepted the write, but has not stored it")
 
 
+def test_write_that_a_webhook_undoes(apps: Apps, faults: Faults) -> None:
+    faults.rules[WRITE] = lambda _: httpx2.Response(200, json=apps.get())
+    assert_keeps_old_version(apps, "its managedFields still name another version")
+
+
 def test_trim_that_a_webhook_undoes(apps: Apps, faults: Faults) -> None:
     faults.rules[TRIM] = lambda _: httpx2.Response(200, json=apps.client.call("GET", f"{CRDS}/{apps.name}"))
     assert_keeps_old_version(apps, "the server has kept storedVersions as v1, v2")
