@@ -24,7 +24,7 @@ from crdkit.apiserver.observability.audit_policy import AuditConfig, AuditPolicy
 from crdkit.apiserver.observability.log_writer import MAX_USER_AGENT_LENGTH, LogWriter, RotatingFile
 from crdkit.system import streams
 
-_SIGNATURE: Final = re.compile(rb'\A\{"kind":"Event"')
+_SIGNATURE: Final = re.compile(rb'\A\{"kind":"Event","apiVersion":"audit\.k8s\.io/')
 _ONE_EVENT_PER_REQUEST: Final = AuditPolicy(
     {
         "apiVersion": "audit.k8s.io/v1",
