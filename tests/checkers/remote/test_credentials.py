@@ -155,11 +155,12 @@ def test_errors_of_a_plugin_are_shown(connect, tmp_path, capfd):
         ("print('{}')", {}, f"did not print an ExecCredential of {GROUP}/v1"),
         (returning({}), {}, "returned neither a token nor a client certificate"),
         (returning({"token": "a", "expirationTimestamp": "soon"}), {}, "invalid expirationTimestamp: soon"),
-        (returning({"clientCertificateData": "a"}), {}, "cannot use context 'x'"),
+        (returning({"clientCertificateData": "a"}), {}, "only one of a client certificate and its key"),
+        (returning({"clientCertificateData": "a", "clientKeyData": "b"}), {}, "cannot use context 'x'"),
         ("", {"command": "no-such-plugin", "installHint": "Install it."}, "no-such-plugin'\nInstall it."),
         ("", {"interactiveMode": "Always"}, "needs a terminal"),
     ],
-    ids=range(7),
+    ids=range(8),
 )
 def test_unusable_plugin(connect, tmp_path, script, settings, message):
     with pytest.raises(ConfigError, match=message):

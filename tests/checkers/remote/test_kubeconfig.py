@@ -8,10 +8,11 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.remote.kubeconfig import ConfigError, default_paths, load_context
+from crdkit.checkers.remote.kubeconfig import ConfigError, default_paths, find_context, load_context
 from tests.support.kubeconfigs import write_kubeconfig
 
 Json = Any
+GROUP = "client.authentication.k8s.io"
 CLUSTER = {"server": "https://a"}
 
 
@@ -24,6 +25,9 @@ CLUSTER = {"server": "https://a"}
         (CLUSTER, {"as-groups": [1]}, "as-groups must be a list of strings"),
         (CLUSTER, {"as-user-extra": {"a": "b"}}, "a must be a list"),
         (CLUSTER, {"auth-provider": {"name": "oidc"}}, "auth-provider is not supported"),
+        (CLUSTER, {"token": "a", "username": "b"}, "both a token and a username"),
+        (CLUSTER, {"as-groups": ["a"]}, "but not as"),
+        (CLUSTER, {"client-certificate": "a", "client-certificate-data": "YQ=="}, "both client-certificate and"),
         (CLUSTER, {"exec": {"command": "a"}}, "the apiVersion of its exec plugin must be"),
         (CLUSTER | {"certificate-authority": "missing"}, {}, "cannot read .*missing: No such file"),
         (CLUSTER | {"certificate-authority-data": "a"}, {}, "cannot use context 'x': Invalid base64"),
@@ -35,10 +39,40 @@ def test_unusable_kubeconfig(tmp_path, cluster, user, message):
         load_context([write_kubeconfig(tmp_path, cluster, user)])
 
 
-@pytest.mark.parametrize(("settings", "scheme"), [({}, "http"), ({"insecure-skip-tls-verify": True}, "https")])
-def test_server_without_a_scheme(tmp_path, settings, scheme):
-    context = load_context([write_kubeconfig(tmp_path, {"server": "a:1"} | settings)])
-    assert context.cluster.server == f"{scheme}://a:1"
+@pytest.mark.parametrize("server", ["a:1", "http://a:1"])
+def test_no_credentials_are_sent_without_tls(tmp_path, server):
+    cluster = {"server": server, "insecure-skip-tls-verify": True}
+    context = load_context([write_kubeconfig(tmp_path, cluster, {"token": "secret", "as": "ann"})])
+    assert (context.cluster.server, context.user.token, context.impersonation.user) == ("http://a:1", "", "ann")
+
+
+def test_identity_token_of_oidc_is_the_bearer_token(tmp_path):
+    user = {"auth-provider": {"name": "oidc", "config": {"id-token": "a.b.c"}}}
+    assert load_context([write_kubeconfig(tmp_path, CLUSTER, user)]).user.token == "a.b.c"
+
+
+@pytest.mark.parametrize(("is_trusted", "directory"), [(False, Path("/")), (True, Path.cwd())])
+def test_a_plugin_runs_in_the_working_directory_only_if_that_is_trusted(tmp_path, is_trusted, directory):
+    path = write_kubeconfig(tmp_path, CLUSTER, {"exec": {"apiVersion": f"{GROUP}/v1", "command": "a"}})
+    assert load_context([path], is_directory_trusted=is_trusted).user.plugin.directory == directory
+
+
+def test_a_pod_supplies_what_no_kubeconfig_does(tmp_path, monkeypatch):
+    for name, content in {"token": "t", "ca.crt": "ca", "namespace": "shop\n"}.items():
+        (tmp_path / name).write_text(content)
+    monkeypatch.setattr("crdkit.checkers.remote.kubeconfig.SERVICE_ACCOUNT", tmp_path)
+    variables = {"KUBERNETES_SERVICE_HOST": "fd00::1", "KUBERNETES_SERVICE_PORT": "443", "POD_NAMESPACE": ""}
+    for name, value in {**variables, "KUBECONFIG": str(tmp_path / "config")}.items():
+        monkeypatch.setenv(name, value)
+
+    context = find_context()
+    assert (context.cluster.server, context.cluster.certificate_authority) == ("https://[fd00::1]:443", b"ca")
+    assert (context.user.token_file, context.namespace) == (tmp_path / "token", "shop")
+    with pytest.raises(ConfigError, match="cannot read"):
+        find_context("named")
+
+    write_kubeconfig(tmp_path, CLUSTER)
+    assert (find_context().cluster.server, find_context().namespace) == ("https://a", "shop")
 
 
 @pytest.mark.slow
@@ -68,7 +102,7 @@ def test_first_kubeconfig_wins_when_merging(tmp_path):
             "a",
             {
                 "contexts": None,
-                "clusters": [{"name": "c", "cluster": {"server": "http://first"}}],
+                "clusters": [{"name": "c", "cluster": {"server": "https://first"}}],
                 "current-context": "",
             },
         ),
@@ -89,7 +123,7 @@ def test_first_kubeconfig_wins_when_merging(tmp_path):
         ),
     ]
     config = load_context(paths)
-    assert (config.cluster.server, config.user.token_file) == ("http://first", tmp_path / "c" / "token")
+    assert (config.cluster.server, config.user.token_file) == ("https://first", tmp_path / "c" / "token")
     assert load_context(paths, "y").cluster.server == "http://other"
     assert load_context(paths[::-1]).cluster.server == "http://other"
     with pytest.raises(ConfigError, match="the kubeconfig has no context named 'z'"):

@@ -1,16 +1,25 @@
-"""Reading existing objects from a cluster."""
+"""With ``--against cluster:``, everything that the cluster can say comes from the cluster."""
 
 from __future__ import annotations
 
+import base64
+import json
+from collections.abc import Iterator
+from dataclasses import replace
+
 import pytest
 
-from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.validate import live
+from crdkit.checkers.remote import discovery
+from crdkit.checkers.validate.live import objects
+from crdkit.checkers.validate.live.connection import connect
+from crdkit.checkers.validate.live.state import ClusterState
 from crdkit.testing import Server
 from tests.support.checkers.manifests import placed, policy
-from tests.support.checkers.repository import config_map, namespace, obj
+from tests.support.checkers.repository import config_map, deployment, namespace, obj, project, write  # noqa: F401
+from tests.support.cli.commands import crdkit, validate
+from tests.support.clients.widgets import WIDGET_CRD, widget
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("project")]
 
 IN_SHOP = {"namespace": "shop"}
 CLASSES = [
@@ -19,42 +28,168 @@ CLASSES = [
     obj("PriorityClass", "a", "scheduling.k8s.io/v1", value=1),
     obj("StorageClass", "a", "storage.k8s.io/v1", provisioner="a.b/c"),
 ]
+PASSWORD = "hunter2-hunter2"
+ENCODED = base64.b64encode(PASSWORD.encode()).decode()
 
 
-@pytest.fixture(autouse=True)
-def kubeconfig(apiserver: Server, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("KUBECONFIG", str(apiserver.kubeconfig))
+def errors(*manifests: object, options: str = "") -> list[str]:
+    write({"a.yaml": "".join(f"---\n{json.dumps(manifest)}\n" for manifest in manifests)})
+    report = validate("a.yaml", "--against=cluster:", *options.split())
+    return [finding["message"] for finding in report["findings"] if finding["severity"] == "error"]
+
+
+def pod(**spec: str) -> dict[str, object]:
+    return obj("Pod", "a", spec={"containers": [{"name": "a", "image": "a"}], **spec})
+
+
+def read(*manifests: object) -> list[str]:
+    with connect("cluster:") as cluster:
+        state = ClusterState(cluster.discovery, cluster.namespace, is_emulated=True)
+        return [
+            file.removeprefix("cluster:/") for file, _ in objects.read(cluster, placed("a.yaml", *manifests), state)
+        ]
+
+
+@pytest.fixture
+def developer(apiserver: Server) -> Iterator[None]:
+    """Act as a user who administers only the namespace shop, which is that of the context."""
+    binding = obj("RoleBinding", "dev", "rbac.authorization.k8s.io/v1", metadata=IN_SHOP)
+    binding["roleRef"] = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "admin"}
+    binding["subjects"] = [{"kind": "ServiceAccount", "name": "dev", **IN_SHOP}]
+    apiserver.apply([obj("Namespace", "shop"), obj("ServiceAccount", "dev", metadata=IN_SHOP), binding])
+    with apiserver.redirect_clients(apiserver.kubeconfig_for("dev", namespace="shop")):
+        yield
 
 
 def test_only_the_objects_that_matter_are_read(apiserver: Server) -> None:
     wanted = obj("ConfigMap", "a", metadata=IN_SHOP)
     limits = [obj("LimitRange", "a", metadata=metadata, spec={"limits": []}) for metadata in ({}, IN_SHOP)]
-    rules = policy({"expression": "true"}, paramKind={"apiVersion": "v1", "kind": "Secret"})
-    apiserver.apply([namespace("baseline"), wanted, config_map("a"), obj("Secret", "a"), *limits, *CLASSES, *rules])
-    absent = [obj("ConfigMap", name, metadata=IN_SHOP) for name in ("", "..", "../secrets", "b")] + [
-        obj("A", "a", "a.b/v1", metadata=IN_SHOP)
-    ]
-    found = [
-        file.removeprefix("cluster:/")
-        for file, _ in live.read_existing("cluster:", placed("a.yaml", wanted, wanted, *absent))
-    ]
+    rules = policy({"expression": "true"}, paramKind={"apiVersion": "v1", "kind": "Service"})
+    apiserver.apply([namespace("baseline"), wanted, config_map("a"), *limits, *CLASSES, *rules, obj("Node", "a")])
+    absent = [obj("ConfigMap", name, metadata=IN_SHOP) for name in ("", "..", "../secrets", "b")]
+    found = read(wanted, wanted, obj("Node", "a"), *absent, obj("A", "a", "a.b/v1", metadata=IN_SHOP))
     assert [name for name in found if "/system-" not in name] == [
         "ConfigMap/shop/a",
+        "Node/default/a",
         "Namespace/default/shop",
         "LimitRange/shop/a",
+        "Service/default/kubernetes",
         "ValidatingAdmissionPolicy.admissionregistration.k8s.io/default/p",
-        "Secret/default/a",
         "ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io/default/p",
         *(f"{it['kind']}.{it['apiVersion'].partition('/')[0]}/default/a" for it in CLASSES),
     ]
+    assert {request.verb for request in apiserver.requests()} == {"get", "list"}
 
 
-def test_cluster_scoped_object_is_found(apiserver: Server) -> None:
-    apiserver.apply(node := obj("Node", "a"))
-    assert live.read_existing("cluster:", placed("a.yaml", node))[0].document.value["kind"] == "Node"
+@pytest.mark.parametrize("code", [403, 500])
+def test_an_object_that_cannot_be_read_is_not_taken_for_a_missing_one(apiserver: Server, code: int) -> None:
+    apiserver.faults.fail(code, verb="get", kind="ConfigMap")
+    write({"a.yaml": config_map("a")})
+    result = crdkit("validate", "a.yaml", "--against=cluster:", "--fail-on=unchecked")
+    expected = (1, "cannot be read from the cluster: the object") if code == 403 else (2, "cannot list the cluster's")
+    assert (result.exit_code, expected[1] in result.output) == (expected[0], True), result.output
 
 
-def test_object_that_cannot_be_read_is_not_taken_for_a_missing_one(apiserver: Server) -> None:
-    apiserver.faults.fail(403, verb="get", kind="ConfigMap")
-    with pytest.raises(NoInput, match="cannot list the cluster's objects"):
-        live.read_existing("cluster:", placed("a.yaml", config_map("a")))
+def test_the_release_and_its_apis_are_those_of_the_cluster() -> None:
+    binding = obj("MutatingAdmissionPolicyBinding", "b", "admissionregistration.k8s.io/v1", spec={"policyName": "p"})
+    beta = binding | {"apiVersion": "admissionregistration.k8s.io/v1beta1"}
+    apis = {"runtime_config": {beta["apiVersion"]: True}, "feature_gates": {"MutatingAdmissionPolicy": True}}
+    with Server(kube_version="1.34", **apis) as server, server.redirect_clients():
+        assert errors(beta) == []
+        assert errors(binding)[0].startswith('no matches for kind "MutatingAdmissionPolicyBinding" in version')
+        assert errors(binding, options="--kube-version=1.38") == []
+    device_class = obj("DeviceClass", "a", "resource.k8s.io/v1", spec={})
+    with Server(runtime_config={"resource.k8s.io/v1": False}) as server, server.redirect_clients():
+        assert errors(device_class) == ['no matches for kind "DeviceClass" in version "resource.k8s.io/v1"']
+
+
+@pytest.mark.usefixtures("apiserver")
+def test_an_unknown_release_is_unchecked(monkeypatch: pytest.MonkeyPatch) -> None:
+    discover = discovery.discover
+    monkeypatch.setattr(discovery, "discover", lambda client: replace(discover(client), version="v1.99.1-gke.1"))
+    assert errors(config_map("a")) == []
+    assert "unknown Kubernetes release: 1.99.1" in errors(config_map("a"), options="--fail-on=unchecked")[0]
+
+
+def test_what_neither_the_cluster_nor_the_input_has_is_an_error(apiserver: Server) -> None:
+    in_shop = obj("ConfigMap", "a", metadata=IN_SHOP)
+    assert errors(in_shop) == ['namespaces "shop" not found']
+    assert errors(in_shop, obj("Namespace", "shop")) == []
+    assert errors(widget("a")) == ['no matches for kind "Widget" in version "example.com/v1"']
+    assert errors(widget("a"), WIDGET_CRD) == []
+    assert errors(pod(serviceAccountName="b")) == [
+        'error looking up service account default/b: serviceaccount "b" not found'
+    ]
+    assert errors(pod(serviceAccountName="b"), obj("ServiceAccount", "b")) == []
+
+    apiserver.apply([obj("Namespace", "shop"), in_shop | {"metadata": in_shop["metadata"] | {"finalizers": ["a.b/c"]}}])
+    apiserver.delete("Namespace", "shop")
+    assert errors(obj("ConfigMap", "b", metadata=IN_SHOP), in_shop) == [
+        "unable to create new content in namespace shop because it is being terminated"
+    ]
+
+
+def test_a_catalog_neither_installs_a_crd_nor_replaces_that_of_the_cluster(apiserver: Server) -> None:
+    write({"catalog/example.com/widget.yaml": json.dumps(WIDGET_CRD).replace('"minimum": 0', '"minimum": 5')})
+    catalog = "--crds=catalog/{group}/{kind}.yaml"
+    assert errors(widget("a", size=1), options=catalog) == ['no matches for kind "Widget" in version "example.com/v1"']
+    assert len(errors(widget("a", size=1), options="--crds=catalog")) == 1
+    apiserver.apply(WIDGET_CRD)
+    assert errors(widget("a", size=1), options=catalog) == []
+
+
+@pytest.mark.usefixtures("developer")
+def test_a_user_of_one_namespace_gets_a_useful_result(apiserver: Server) -> None:
+    live = deployment()
+    apiserver.apply([live | {"metadata": live["metadata"] | IN_SHOP}, WIDGET_CRD, *CLASSES])
+    assert errors(deployment(), pod(priorityClassName="a", runtimeClassName="a"), widget("a", size=-1)) == []
+    assert {entry["object"]: entry["reason"] for entry in validate("a.yaml", "--against=cluster:")["unchecked"]} == {
+        "Deployment shop/a": "cannot be read from the cluster: admission policies",
+        "Pod shop/a": "cannot be read from the cluster: RuntimeClasses, PriorityClasses, admission policies",
+        "Widget shop/a": "cannot be read from the cluster: the CRD of Widget.example.com",
+    }
+    assert "field is immutable" in errors(deployment(app="other"))[0]
+
+
+def secret_policy(expression: str) -> list[dict[str, object]]:
+    rules = policy({"expression": "false", "messageExpression": f"'was ' + {expression}"})
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["*"], "resources": ["secrets"]}
+    rules[0]["spec"]["matchConstraints"] = {"resourceRules": [rule]}
+    return rules
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "oldObject.data.password",
+        "object.?data.?password.orValue('none')",
+        "oldObject.metadata.annotations['copy']",
+        "oldObject.metadata.annotations['kubectl.kubernetes.io/last-applied-configuration']",
+    ],
+)
+def test_no_policy_can_read_a_live_secret(apiserver: Server, value: str) -> None:
+    applied = json.dumps(obj("Secret", "db", stringData={"user": PASSWORD}))
+    annotations = {"copy": PASSWORD, "kubectl.kubernetes.io/last-applied-configuration": applied}
+    apiserver.apply(obj("Secret", "db", metadata={"annotations": annotations}, data={"password": ENCODED}))
+    (message,) = errors(obj("Secret", "db"), *secret_policy(f"{value}.split('').join(' ')"))
+    printed = message.partition(" was ")[2].replace(" ", "")
+    assert printed
+    assert PASSWORD not in printed
+    assert ENCODED not in printed
+
+
+def test_the_values_of_a_live_secret_are_still_compared(apiserver: Server) -> None:
+    apiserver.apply(obj("Secret", "db", immutable=True, data={"password": ENCODED, "other": ENCODED}))
+    assert errors(obj("Secret", "db", data={"password": ENCODED})) == []
+    assert errors(obj("Secret", "db", stringData={"password": PASSWORD})) == []
+    assert "immutable" in errors(obj("Secret", "db", stringData={"password": "new"}))[0]
+
+
+def test_a_live_policy_with_a_secret_as_its_parameter_is_unchecked(apiserver: Server) -> None:
+    rules = policy({"expression": "params.data.password == ''"}, paramKind={"apiVersion": "v1", "kind": "Secret"})
+    rules[1]["spec"]["paramRef"] = {"name": "db", "parameterNotFoundAction": "Deny"}
+    apiserver.apply([obj("Secret", "db", data={"password": ENCODED}), *rules])
+    assert errors(deployment()) == []
+    assert validate("a.yaml", "--against=cluster:")["reasons"] == {
+        "a.yaml": "cannot be read from the cluster: the parameters of the policy p"
+    }

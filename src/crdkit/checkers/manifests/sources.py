@@ -95,7 +95,7 @@ def connect(source: str, wanted: str) -> Iterator[Client]:
     from crdkit.checkers.remote import client, kubeconfig  # noqa: PLC0415 (most runs read only files)
 
     try:
-        config = kubeconfig.load_context(kubeconfig.default_paths(), source.removeprefix(CLUSTER))
+        config = kubeconfig.find_context(source.removeprefix(CLUSTER))
         with contextlib.closing(client.Client(config)) as cluster:
             yield cluster
     except (kubeconfig.ConfigError, client.ApiError, client.Unreachable) as error:

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from http import HTTPStatus
 from typing import Final
-from urllib.parse import urlencode
+from urllib.parse import unquote, urlencode
 
 import httpx2
 from socksio import SOCKSError
@@ -15,13 +16,19 @@ from socksio import SOCKSError
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import storage_errors
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.remote import connection, credentials
 from crdkit.checkers.remote.credentials import Credentials
 from crdkit.checkers.remote.kubeconfig import Context
 
 PAGE_SIZE: Final = 500
-_THROTTLED_RETRIES: Final = 10
-_MAX_RETRY_SECONDS: Final = 30
+_RETRIES: Final = 10
+_RECONNECT_SECONDS: Final = 1.0
+"""These two are client-go's."""
+_MAX_RETRY_SECONDS: Final = 30.0
+_CLOSED_CONNECTION: Final = (httpx2.ReadError, httpx2.WriteError, httpx2.RemoteProtocolError)
+_OBJECT_PATH: Final = re.compile(r"/(?:api|apis/[^/]+)/[^/]+(?:/namespaces/[^/]+(?=/))?+/[^/]+/([^/]+)(?:/status)?")
+"""Matches the path of one object, and captures its name."""
 
 
 class ApiError(Exception):
@@ -53,59 +60,85 @@ class Client:
         for http in self._http.values():
             http.close()
 
-    def call(self, method: str, path: str, body: Json = None, *, content_type: str = "application/json") -> JsonObject:
+    def call(
+        self,
+        method: str,
+        path: str,
+        body: Json = None,
+        *,
+        content_type: str = "application/json",
+        accept: str = "application/json",
+    ) -> JsonObject:
         """Send a request and return the decoded response. Raises `ApiError`, `Unreachable` or `ConfigError`.
 
-        A request that the server throttles is repeated after the delay in its Retry-After header.
+        As client-go does, this repeats a request after the delay in the Retry-After header of a 429 or a 5xx, and a GET
+        whose connection has been closed. A response that an API server would not send is an `ApiError` too.
         """
-        response = self._send(method, path, body, content_type)
-        for _ in range(_THROTTLED_RETRIES):
-            delay = response.headers.get("Retry-After", "")
-            if response.status_code != HTTPStatus.TOO_MANY_REQUESTS or not delay.isdecimal():
-                break
-            time.sleep(min(int(delay), _MAX_RETRY_SECONDS))
-            response = self._send(method, path, body, content_type)
+        headers = {"Accept": accept, "Content-Type": content_type, "User-Agent": "crdkit"}
+        response = self._send_with_retries(method, path, body, headers)
         try:
             decoded = json.decode(response.content)
         except json.JsonError:
             decoded = None
-        if response.is_success and isinstance(decoded, dict):
+        if response.is_success and isinstance(decoded, dict) and _is_plausible(method, path, decoded):
             return decoded
-        code, status = response.status_code, decoded if isinstance(decoded, dict) else {}
-        message = status.get("message") or f"unexpected response to {method} {path} (HTTP {code})"
-        raise ApiError(code, storage_errors.summarize(str(message)), status)
+        code, status = response.status_code, mapping_at(decoded)
+        message = string_at(status, "message") or f"unexpected response to {method} {path} (HTTP {code})"
+        if code == HTTPStatus.UNAUTHORIZED and not self._context.cluster.server.lower().startswith("https:"):
+            message += "; like kubectl, crdkit sends credentials only over HTTPS"
+        raise ApiError(code, storage_errors.summarize(message), status)
 
-    def list(self, path: str) -> Iterator[JsonObject]:
+    def list(self, path: str, **query: str) -> Iterator[JsonObject]:
         """Yield every object of a collection, fetching it page by page. Raises the errors of `call`.
 
         If the continue token expires, listing resumes from the replacement token that the server offers.
         """
-        token = ""
-        while True:
+        token, used = "", set()
+        while token not in used:
+            used.add(token)
             try:
-                page = self.call("GET", f"{path}?{urlencode({'limit': PAGE_SIZE, 'continue': token})}")
+                page = self.call("GET", f"{path}?{urlencode({**query, 'limit': PAGE_SIZE, 'continue': token})}")
             except ApiError as error:
-                token = (error.status.get("metadata") or {}).get("continue", "")
+                token = string_at(error.status, "metadata", "continue")
                 if error.code != HTTPStatus.GONE or not token:
                     raise
                 continue
-            yield from page.get("items") or ()
-            token = page["metadata"].get("continue", "")
+            if not _is_list(page):
+                break
+            yield from page["items"] or ()
+            token = string_at(page, "metadata", "continue")
             if not token:
                 return
+        raise ApiError(HTTPStatus.OK, f"unexpected response to GET {path}: it is not the next page of a list", {})
 
-    def _send(self, method: str, path: str, body: Json, content_type: str) -> httpx2.Response:
+    def _send_with_retries(self, method: str, path: str, body: Json, headers: Mapping[str, str]) -> httpx2.Response:
+        retries = _RETRIES
+        while True:
+            try:
+                response = self._send(method, path, body, headers)
+            except (httpx2.RequestError, httpx2.InvalidURL, SOCKSError, OSError, UnicodeError) as error:
+                if not (retries and method == "GET" and isinstance(error, _CLOSED_CONNECTION)):
+                    raise Unreachable(f"cannot reach {self._context.cluster.server}: {error}") from error
+                delay = _RECONNECT_SECONDS
+            else:
+                seconds = response.headers.get("Retry-After", "")
+                is_temporary = response.status_code == HTTPStatus.TOO_MANY_REQUESTS or response.is_server_error
+                if not (retries and is_temporary and seconds.isdecimal()):
+                    return response
+                delay = min(float(seconds), _MAX_RETRY_SECONDS)
+            retries -= 1
+            time.sleep(delay)
+
+    def _send(self, method: str, path: str, body: Json, headers: Mapping[str, str]) -> httpx2.Response:
         """Send a request, and send it once more with new credentials if the server does not accept the present ones."""
         rejected = None
         while True:
             current, http = self._authenticate(rejected)
-            headers = {"Accept": "application/json", "Content-Type": content_type, "User-Agent": "crdkit"}
-            if current.authorization:
-                headers["Authorization"] = current.authorization
-            try:
-                response = http.request(method, path, json=body, headers=headers)
-            except (httpx2.RequestError, SOCKSError, OSError, UnicodeError) as error:
-                raise Unreachable(f"cannot reach {self._context.cluster.server}: {error}") from error
+            authorization = {"Authorization": current.authorization} if current.authorization else {}
+            # A redirect would turn a write into a GET, which then seems to have succeeded.
+            response = http.request(
+                method, path, json=body, headers={**headers, **authorization}, follow_redirects=method == "GET"
+            )
             if response.status_code != HTTPStatus.UNAUTHORIZED or rejected:
                 return response
             rejected = current
@@ -119,3 +152,17 @@ class Client:
             if certificate not in self._http:
                 self._http[certificate] = connection.http_client(self._context, certificate)
             return self._credentials, self._http[certificate]
+
+
+def _is_plausible(method: str, path: str, response: JsonObject) -> bool:
+    """Return whether a successful response has the object that was read or changed, unlike one from a faulty proxy."""
+    if response.get("kind") == "Status" and response.get("status") == "Failure":
+        return False
+    match = _OBJECT_PATH.fullmatch(path.partition("?")[0])
+    return not match or method in ("POST", "DELETE") or string_at(response, "metadata", "name") == unquote(match[1])
+
+
+def _is_list(page: JsonObject) -> bool:
+    if "items" not in page or not isinstance(page["items"], list | None):
+        return False
+    return all(string_at(item, "metadata", "name") for item in page["items"] or ())

@@ -73,9 +73,8 @@ def _run(plugin: ExecPlugin, cluster: Cluster) -> bytes:
         spec["cluster"] = _cluster_info(cluster)
     request = json.encode({"kind": "ExecCredential", "apiVersion": plugin.api_version, "spec": spec})
     environment = os.environ | plugin.env | {"KUBERNETES_EXEC_INFO": request.decode()}
-    # The working directory may be an untrusted checkout, from which a version manager or Python would take code.
     path = Path(program).absolute() if Path(program).name != program else processes.which(program) or program
-    command = Command([str(path), *plugin.command[1:]], environment, Path(Path.cwd().anchor))
+    command = Command([str(path), *plugin.command[1:]], environment, plugin.directory)
     try:
         result = processes.run_interactively(command, sys.stdin if is_interactive else None)
     except ProcessError as error:
@@ -112,8 +111,11 @@ def _parse_output(plugin: ExecPlugin, output: bytes) -> Credentials:
     certificate = string_at(response, "status", "clientCertificateData")
     if not (token or certificate):
         raise ConfigError(f"{subject} returned neither a token nor a client certificate")
+    key = string_at(response, "status", "clientKeyData")
+    if bool(certificate) != bool(key):
+        raise ConfigError(f"{subject} returned only one of a client certificate and its key")
     if certificate:
-        certificate += "\n" + string_at(response, "status", "clientKeyData")
+        certificate += f"\n{key}"
     timestamp = string_at(response, "status", "expirationTimestamp")
     try:
         expiry = datetime.fromisoformat(timestamp).astimezone(UTC) if timestamp else None

@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import os
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
@@ -17,6 +18,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apiserver.directories import home_directory
 
+SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 _EXEC_GROUP: Final = "client.authentication.k8s.io"
 _EXEC_VERSIONS: Final = (f"{_EXEC_GROUP}/v1", f"{_EXEC_GROUP}/v1beta1")
 _STATIC_CREDENTIALS: Final = ("token", "tokenFile", "username", "client-certificate", "client-certificate-data")
@@ -50,6 +52,8 @@ class ExecPlugin:
     interactive_mode: str
     provide_cluster_info: bool
     install_hint: str
+    directory: Path
+    """The working directory in which it runs."""
 
 
 @record
@@ -62,6 +66,9 @@ class User:
     username: str
     password: str
     plugin: ExecPlugin | None
+
+
+_ANONYMOUS: Final = User(b"", "", None, "", "", None)
 
 
 @record
@@ -118,9 +125,11 @@ class _Settings:
 
     def content(self, key: str) -> bytes:
         """Return the bytes that ``KEY-data`` embeds, or else those of the file that ``KEY`` names."""
-        if data := self.get(f"{key}-data"):
-            return base64.b64decode(data)
         path = self.path(key)
+        if data := self.get(f"{key}-data"):
+            if path:
+                raise ValueError(f"it has both {key} and {key}-data")
+            return base64.b64decode(data)
         return read_file(path) if path else b""
 
 
@@ -138,19 +147,68 @@ def default_paths() -> list[Path]:
     raise ConfigError("there is no home directory with a kubeconfig: set KUBECONFIG")
 
 
-def load_context(paths: Sequence[Path], context_name: str | None = None) -> Context:
-    """Return the cluster and user of a context, by default the current one. Raises `ConfigError`."""
+def find_context(context_name: str | None = None, *, is_directory_trusted: bool = False) -> Context:
+    """Return the context that kubectl would use by default, or the one with a name. Raises `ConfigError`.
+
+    In a pod, that is the pod's ServiceAccount unless a kubeconfig has a current context. See `load_context` for
+    ``is_directory_trusted``.
+    """
+    if not context_name and _is_in_pod():
+        paths = [path for path in default_paths() if path.exists()] if _has_search_path() else []
+        if not any(_parse(path).get("current-context") for path in paths):
+            return _pod_context()
+    return load_context(default_paths(), context_name, is_directory_trusted=is_directory_trusted)
+
+
+def load_context(
+    paths: Sequence[Path], context_name: str | None = None, *, is_directory_trusted: bool = False
+) -> Context:
+    """Return the cluster and user of a context, by default the current one. Raises `ConfigError`.
+
+    A credential plugin runs in the working directory only if that ``is_directory_trusted``, and otherwise in the root
+    directory. A version manager or Python would take code from an untrusted checkout.
+    """
     files = {path.absolute(): _parse(path) for path in paths}
     name = context_name or next(filter(None, (file.get("current-context") for file in files.values())), None)
     if not name:
         raise ConfigError("the kubeconfig has no current context; select one with --context")
     try:
         context = _find(files, "context", name)
-        cluster = _find(files, "cluster", context.get("cluster"))
-        user = _find(files, "user", context.get("user")) if context.get("user") else _Settings({}, Path())
-        return Context(name, _cluster(cluster), _user(user), _impersonation(user), context.get("namespace"))
+        cluster = _cluster(_find(files, "cluster", context.get("cluster")))
+        settings = _find(files, "user", context.get("user")) if context.get("user") else _Settings({}, Path())
+        user = _user(settings, Path.cwd() if is_directory_trusted else Path(Path.cwd().anchor))
+        namespace = context.get("namespace") or (_pod_namespace() if _is_in_pod() else "")
+        # As kubectl, send no credentials that the network could read.
+        is_encrypted = cluster.server.lower().startswith("https://")
+        return Context(name, cluster, user if is_encrypted else _ANONYMOUS, _impersonation(settings), namespace)
     except (TypeError, ValueError) as error:
         raise ConfigError(f"cannot use context {name!r}: {error}") from error
+
+
+def _has_search_path() -> bool:
+    return bool(os.environ.get("KUBECONFIG") or home_directory())
+
+
+def _is_in_pod() -> bool:
+    has_address = os.environ.get("KUBERNETES_SERVICE_HOST") and os.environ.get("KUBERNETES_SERVICE_PORT")
+    return bool(has_address) and os.path.isfile(SERVICE_ACCOUNT / "token")  # noqa: PTH113 (it may be out of reach)
+
+
+def _pod_context() -> Context:
+    host, port = os.environ["KUBERNETES_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_PORT"]
+    settings: JsonObject = {"server": f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"}
+    if (SERVICE_ACCOUNT / "ca.crt").exists():
+        settings["certificate-authority"] = "ca.crt"
+    user = replace(_ANONYMOUS, token_file=SERVICE_ACCOUNT / "token")
+    cluster = _cluster(_Settings(settings, SERVICE_ACCOUNT))
+    return Context("in-cluster", cluster, user, Impersonation("", "", [], {}), _pod_namespace())
+
+
+def _pod_namespace() -> str:
+    path = SERVICE_ACCOUNT / "namespace"
+    return os.environ.get("POD_NAMESPACE") or (
+        read_file(path).decode(errors="replace").strip() if path.exists() else ""
+    )
 
 
 def read_file(path: Path) -> bytes:
@@ -174,9 +232,13 @@ def _parse(path: Path) -> JsonObject:
 def _find(files: Mapping[Path, JsonObject], kind: str, name: str) -> _Settings:
     """Look up a ``cluster``, ``user`` or ``context`` by name. The first file that has it wins."""
     for path, file in files.items():
-        for entry in _Settings(file, path.parent).entries(f"{kind}s"):
-            if entry.values.get("name") == name:
-                return entry.section(kind)
+        entries = [
+            entry for entry in _Settings(file, path.parent).entries(f"{kind}s") if entry.values.get("name") == name
+        ]
+        if len(entries) > 1:  # kubectl does not choose one either.
+            raise ConfigError(f"{path} has several {kind}s named {name!r}")
+        if entries:
+            return entries[0].section(kind)
     raise ConfigError(f"the kubeconfig has no {kind} named {name!r}")
 
 
@@ -189,7 +251,7 @@ def _cluster(settings: _Settings) -> Cluster:
     if authority and insecure:
         raise ValueError("its cluster has both a certificate authority and insecure-skip-tls-verify")
     if "://" not in server:
-        server = f"https://{server}" if authority or insecure else f"http://{server}"
+        server = f"http://{server}"  # kubectl chooses the scheme before it reads the settings for TLS.
     extensions = {entry.get("name"): entry.values.get("extension") for entry in settings.entries("extensions")}
     return Cluster(
         server=server,
@@ -201,9 +263,14 @@ def _cluster(settings: _Settings) -> Cluster:
     )
 
 
-def _user(settings: _Settings) -> User:
-    if settings.get("auth-provider", dict):
-        raise ValueError("auth-provider is not supported; use an exec credential plugin")
+def _user(settings: _Settings, plugin_directory: Path) -> User:
+    provider = settings.section("auth-provider")
+    identity_token = provider.section("config").get("id-token") if provider.get("name") == "oidc" else ""
+    if provider.values and not identity_token:
+        raise ValueError("auth-provider is not supported without an id-token of oidc; use an exec credential plugin")
+    has_password = settings.get("username") or settings.get("password")
+    if has_password and (settings.get("token") or settings.get("tokenFile")):
+        raise ValueError("its user has both a token and a username or password")
     certificate = settings.content("client-certificate")
     if certificate:
         certificate += b"\n" + settings.content("client-key")
@@ -211,18 +278,20 @@ def _user(settings: _Settings) -> User:
     uses_plugin = settings.get("exec", dict) and not any(settings.get(key) for key in _STATIC_CREDENTIALS)
     return User(
         certificate=certificate,
-        token=settings.get("token"),
+        token=settings.get("token") or identity_token,
         token_file=settings.path("tokenFile"),
         username=settings.get("username"),
         password=settings.get("password"),
-        plugin=_plugin(settings.section("exec")) if uses_plugin else None,
+        plugin=_plugin(settings.section("exec"), plugin_directory) if uses_plugin else None,
     )
 
 
-def _plugin(settings: _Settings) -> ExecPlugin:
+def _plugin(settings: _Settings, directory: Path) -> ExecPlugin:
     if settings.get("apiVersion") not in _EXEC_VERSIONS:
         raise ValueError(f"the apiVersion of its exec plugin must be {' or '.join(_EXEC_VERSIONS)}")
     program = settings.get("command")
+    if not program:
+        raise ValueError("its exec plugin has no command")
     if os.sep in program:  # A bare name is looked up in PATH.
         program = str(settings.directory / program)
     return ExecPlugin(
@@ -232,14 +301,18 @@ def _plugin(settings: _Settings) -> ExecPlugin:
         interactive_mode=settings.get("interactiveMode"),
         provide_cluster_info=settings.get("provideClusterInfo", bool),
         install_hint=settings.get("installHint"),
+        directory=directory,
     )
 
 
 def _impersonation(settings: _Settings) -> Impersonation:
     extra = settings.section("as-user-extra")
-    return Impersonation(
+    identity = Impersonation(
         user=settings.get("as"),
         uid=settings.get("as-uid"),
         groups=settings.strings("as-groups"),
         extra={key: extra.strings(key) for key in extra.values},
     )
+    if not identity.user and (identity.uid or identity.groups or identity.extra):
+        raise ValueError("its user has as-uid, as-groups or as-user-extra, but not as")
+    return identity

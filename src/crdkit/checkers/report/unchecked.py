@@ -37,6 +37,10 @@ class Reason(enum.Enum):
     NEEDS_VARIABLE = "variable without a value", "use --substitute NAME=VALUE"
     OTHER_FINDING = "hidden by another finding", "fix that first"
     NEEDS_CLUSTER = "known only in the cluster", "try it on a cluster"
+    UNREADABLE = (
+        "cannot be read from the cluster",
+        "use a context that may read it, or give it with --against or --crds",
+    )
     UNSUPPORTED = "not supported", "check it with its own tool"
     UNKNOWN_RELEASE = "unknown Kubernetes release", "upgrade crdkit, or choose a release that it knows"
     INCONCLUSIVE = "inconclusive", "allow more time"

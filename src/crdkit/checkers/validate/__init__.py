@@ -7,7 +7,8 @@ steps:
 
 1. `plan` makes a *step* of each manifest, adds the missing CRDs (`crd_sources`), and puts the steps in order.
 2. `overlays` decides which objects share a cluster, and `updates` which existing object each manifest updates.
-3. `relations` checks what no single request shows, such as a hook that needs an object which comes later.
+3. `relations` checks what no single request shows, such as a hook that needs an object which comes later, or a
+   Namespace that the live cluster lacks.
 4. `batches` divides the clusters' steps among processes. Each batch gets a new server.
 5. `runner` applies the steps of a batch and reports the responses. `sender` sends each manifest as its deploy tool
    would (`delivery`, `releases`), guesses its unknown values (`unknown_values`), and tries a workload's first pod

@@ -22,8 +22,11 @@ from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate import live, releases, validator, versions
+from crdkit.checkers.validate import releases, validator, versions
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
+from crdkit.checkers.validate.live import objects as live_objects
+from crdkit.checkers.validate.live.connection import LiveCluster
+from crdkit.checkers.validate.live.state import ClusterState
 from crdkit.checkers.validate.settings import Settings
 
 
@@ -36,7 +39,10 @@ class Options:
     settings: Settings
     crds: Sequence[str] = ()
     against: Sequence[str] = ()
+    clusters: Sequence[LiveCluster] = ()
+    """The live clusters among ``against``. The first decides about the version, the APIs and the default namespace."""
     kube_versions: Sequence[KubeVersion] = (DEFAULT,)
+    is_version_given: bool = False
     fail_on_unchecked: bool = False
 
 
@@ -45,13 +51,12 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
 
     Raises `NoInput` if a path or another source cannot be read.
     """
-    clusters = [source for source in options.against if source.startswith(sources.CLUSTER)]
-    if clusters:
-        options = _with_context_namespace(options, clusters[0])
-    library = CRDLibrary([*options.crds, *clusters], options.reading)
+    if options.clusters:
+        options = _with_defaults_of(options.clusters[0], options)
+    library = CRDLibrary(options.crds, options.reading, options.clusters)
     reports = {}
-    for kube, current, existing in _rendered(options, clusters, library, progress):
-        settings = replace(options.settings, kube=kube)
+    for settings, current, existing in _rendered(options, library, progress):
+        kube = settings.kube
         report = validator.validate(
             current.inputs, settings, against=_existing_inputs(existing), library=library, progress=progress
         )
@@ -68,24 +73,25 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
     return combined
 
 
-def _with_context_namespace(options: Options, cluster: str) -> Options:
-    """Return the options with the namespace of a kubeconfig context as the default for releases, as in Helm."""
-    with sources.connect(cluster, "objects") as client:
-        default = [f"--namespace={client.namespace}"] if client.namespace else []
-    helm_option = (*default, *options.reading.helm_option)
-    reading = replace(options.reading, helm_option=helm_option)
-    return replace(options, reading=reading, settings=replace(options.settings, helm_option=helm_option))
+def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
+    """Return the options with a cluster's optional APIs, and with its context's namespace for releases, as in Helm."""
+    if cluster.client.namespace:
+        helm_option = (f"--namespace={cluster.namespace}", *options.reading.helm_option)
+        reading = replace(options.reading, helm_option=helm_option)
+        options = replace(options, reading=reading, settings=replace(options.settings, helm_option=helm_option))
+    if options.is_version_given:
+        return options
+    return replace(options, kube_versions=[cluster.with_optional_apis(kube) for kube in options.kube_versions])
 
 
 def _rendered(
-    options: Options, clusters: Sequence[str], library: CRDLibrary, progress: Progress
-) -> Iterator[tuple[KubeVersion, Manifests, Manifests]]:
-    """Yield each Kubernetes version with the manifests to check and the existing objects.
+    options: Options, library: CRDLibrary, progress: Progress
+) -> Iterator[tuple[Settings, Manifests, Manifests]]:
+    """Yield the settings for each Kubernetes version, with the manifests to check and the existing objects.
 
     A chart can read the version, so the input is rendered again for each version if it depends on that.
-    ``clusters`` has the values of ``--against`` that name a live cluster.
     """
-    others = [source for source in options.against if source not in clusters]
+    others = [source for source in options.against if not source.startswith(sources.CLUSTER)]
     old_paths = [path for source in others for path in git.with_paths(source, options.paths, is_base=True)]
     must_render = True
     for kube in sorted(set(options.kube_versions)):
@@ -96,10 +102,20 @@ def _rendered(
             )
             current = loading.load(options.paths, current_reading, progress, library)
             existing = loading.load(old_paths, replace(reading, is_base=True), progress, library)
-            for source in clusters:
-                existing.inputs += live.read_existing(source, current.inputs)
+            state = _read_clusters(options, current, existing)
             must_render = current.depends_on_version or existing.depends_on_version
-        yield kube, current, existing
+        yield replace(options.settings, kube=kube, cluster=state), current, existing
+
+
+def _read_clusters(options: Options, current: Manifests, existing: Manifests) -> ClusterState | None:
+    """Add the live objects to the ``existing`` ones, and return what else the clusters have shown."""
+    if not options.clusters:
+        return None
+    first = options.clusters[0]
+    state = ClusterState(first.discovery, first.namespace, is_emulated=not options.is_version_given)
+    for cluster in options.clusters:
+        existing.inputs += live_objects.read(cluster, current.inputs, state)
+    return state
 
 
 def _existing_inputs(existing: Manifests) -> list[Input]:
@@ -170,8 +186,7 @@ def _hints(options: Options, manifests: Manifests) -> Iterator[str]:
         yield "To fetch the charts and bases that are not in the checkout, add: --allow-remote"
     yield from manifests.hints
     rendered = (document.value for document in documents.objects(manifests.inputs) if document.template)
-    has_cluster = any(source.startswith(sources.CLUSTER) for source in options.against)
-    if has_cluster and any(releases.DEFAULT_NAME in object_key(manifest).name for manifest in rendered):
+    if options.clusters and any(releases.DEFAULT_NAME in object_key(manifest).name for manifest in rendered):
         yield "To find the objects of a release in the cluster, add: --helm-option=--name-template=RELEASE"
     kinds = {group_kind(document.value) for document in documents.objects(manifests.inputs)}
     names = {name.lower(): name for kind in sorted(kinds) for name in (kind.kind, str(kind))}

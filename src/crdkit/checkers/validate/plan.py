@@ -35,6 +35,7 @@ from crdkit.checkers.report.findings import Finding, Severity, Subject, field_te
 from crdkit.checkers.responses.results import parse_finding
 from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
+from crdkit.checkers.validate.live.state import ClusterState
 
 
 class Stage(enum.IntEnum):
@@ -132,16 +133,23 @@ class Plan:
     """Decides in which order ``crdkit validate`` applies manifests. The ordered list is ``steps``.
 
     ``inputs`` holds the manifests to check, and ``against`` the objects that already exist in the cluster.
-    ``library`` supplies the CRDs that neither of them includes.
+    ``library`` supplies the CRDs that neither of them includes. A live ``cluster`` has the scope of other kinds,
+    and the namespace for the objects that name none.
     """
 
     def __init__(
-        self, inputs: Sequence[Input], against: Sequence[Input], library: CRDLibrary, kube: KubeVersion
+        self,
+        inputs: Sequence[Input],
+        against: Sequence[Input],
+        library: CRDLibrary,
+        kube: KubeVersion,
+        cluster: ClusterState | None = None,
     ) -> None:
+        self._cluster = cluster
         self.parse_errors: list[Finding] = []
         self.kinds: dict[GroupKind, list[str]] = {}
         """The apiVersions of each built-in kind and of each kind that a CRD defines."""
-        self._namespaced: dict[GroupKind, bool] = {}
+        self._namespaced: dict[GroupKind, bool] = dict(cluster.scopes()) if cluster else {}
         for kind in all_kinds(kube):
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
@@ -209,6 +217,8 @@ class Plan:
         is_rendered = document.origin.tool is not Tool.UNKNOWN or document.origin.is_stream
         if is_rendered and not self._namespaced.get(kind, True):
             document = replace(document, value=without_metadata(document.value, "namespace"))
+        elif self._cluster and self._namespaced.get(kind):
+            document = self._cluster.in_default_namespace(document)
         name = display_name(document.value, namespaced=self._namespaced.get(kind, False))
         if document.origin.label:
             name += f" (rendered from {document.origin.label})"

@@ -6,7 +6,7 @@ Security, but never gets a pod. `workloads` builds the pod. Its errors are repor
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -76,7 +76,8 @@ class PodCheck:
         A PriorityClass or RuntimeClass that the pod names is assumed to exist. If the cluster lacks the class, a
         stand-in is stored for the duration of the request.
         """
-        stand_ins = [obj for obj in _classes(pod["spec"]) if not self._cluster.contains(self._resource(obj), obj)]
+        classes = workloads.assumed_classes(pod["spec"])
+        stand_ins = [obj for obj in classes if not self._cluster.contains(self._resource(obj), obj)]
         for obj in stand_ins:
             await self._cluster.restore(self._resource(obj), obj)
         account = service_account_user("kube-system", workloads.CONTROLLERS[group_kind(workload)])
@@ -130,23 +131,6 @@ def _with_service_account(pod: JsonObject, *, mounts_token: bool) -> JsonObject:
     if spec.get("automountServiceAccountToken", mounts_token):
         mount_token(spec, _TOKEN_VOLUME)
     return pod
-
-
-def _classes(spec: JsonObject) -> Iterator[JsonObject]:
-    """Yield stand-ins for the PriorityClass and the RuntimeClass that a pod names. They agree with the pod's spec."""
-    if name := spec.get("priorityClassName"):
-        yield {
-            "apiVersion": "scheduling.k8s.io/v1",
-            "kind": "PriorityClass",
-            "metadata": {"name": name},
-            "value": spec.get("priority", 0),
-            "preemptionPolicy": spec.get("preemptionPolicy"),
-        }
-    if name := spec.get("runtimeClassName"):
-        runtime_class = {"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}}
-        if "overhead" in spec:
-            runtime_class["overhead"] = {"podFixed": spec["overhead"]}
-        yield runtime_class
 
 
 def _on_workload(workload: JsonObject, error: ValidationError, summary: str) -> ValidationError:

@@ -135,6 +135,8 @@ class Runner:
             report.findings.append(step.finding(ROOT / "apiVersion", str(cause)))
             return cause
         is_served = self._cluster.find(manifest)  # A running server may have CRDs that are not in the input.
+        if self._settings.cluster and not is_served:
+            return self._settings.cluster.why_not_emulated(manifest, has_crd=kind in self._kinds)
         if is_served or not unknown_kinds.may_have_crd(manifest, self._kinds):
             return None
         cause = Unchecked(Reason.NO_CRD, str(kind))
@@ -184,7 +186,8 @@ class Runner:
             step.document, step.subject, result, self._settings.validation, uncertain
         )
         report.findings += [step.finding(path, message) for path, message in outcome.warnings]
-        for cause in filter(None, (*uncertain.values(), outcome.unchecked, self._partial_reason(step))):
+        gaps = self._settings.cluster.gaps(step.key) if self._settings.cluster else ()
+        for cause in filter(None, (*uncertain.values(), outcome.unchecked, self._partial_reason(step), *gaps)):
             report.add_partial(step.subject, cause)
         if result.object is not None and self._settings.keep_objects:
             report.objects[step.subject] = result.object

@@ -130,14 +130,18 @@ class Sender:
 
     async def apply(self, step: Step, manifest: JsonObject, deployer: DeployClient, *, store: bool) -> ValidationResult:
         """Send one request, and return the response. After storing a CRD, record whether its kind is served."""
-        if resource := self._cluster.find(manifest):
+        live = self._settings.cluster
+        resource = self._cluster.find(manifest)
+        if resource and not (live and resource.info.typed and live.lacks_built_in(manifest)):
             dry_run = not store or step.is_webhook_configuration
             # Helm sends a placeholder even over a certificate that has been injected, which the server may reject.
             if not (self._release_of(step) and crd_cache.has_certificate(self._plan.exported.get(step.key, {}))):
                 manifest = crd_cache.without_placeholder_ca(manifest)
             result = await self._cluster.apply(resource, manifest, deployer, dry_run=dry_run)
         else:
-            result = unknown_kinds.not_served(manifest, self._plan.kinds, self._settings.kube)
+            # A live cluster has said what it serves, so no option of crdkit would help.
+            kube = None if live and live.is_emulated else self._settings.kube
+            result = unknown_kinds.not_served(manifest, {} if resource else self._plan.kinds, kube)
         if store and is_crd(manifest):
             kind = defined_kind(manifest)
             self.unusable_crds.pop(kind, None)

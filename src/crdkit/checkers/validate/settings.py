@@ -7,6 +7,7 @@ from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.validate.live.state import ClusterState
 
 
 @record
@@ -25,6 +26,8 @@ class Settings:
     helm_option: tuple[str, ...] = ()
     ignore_kinds: tuple[str, ...] = ()
     jobs: int = 1
+    cluster: ClusterState | None = None
+    """What is known about the cluster of ``--against``, if that names one."""
     keep_objects: bool = True
     """Whether to fill in `Report.objects`."""
 

@@ -17,7 +17,7 @@ from crdkit.checkers.responses.results import without_secrets
 from crdkit.checkers.validate import batches, overlays
 from crdkit.checkers.validate.crd_sources.library import CATALOG_HINT, CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
-from crdkit.checkers.validate.relations import definitions, hook_order
+from crdkit.checkers.validate.relations import cluster_needs, definitions, hook_order
 from crdkit.checkers.validate.runner import Runner
 from crdkit.checkers.validate.settings import Settings
 
@@ -36,7 +36,7 @@ def validate(
     other as a create. ``library`` supplies missing CRDs. This function runs its own event loop, so asynchronous code
     must call it in a thread.
     """
-    plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
+    plan = Plan(inputs, against, library or CRDLibrary(), settings.kube, settings.cluster)
     steps = overlays.assign(plan.steps)
     clusters = list(overlays.clusters(steps))
     parts = batches.divide(clusters, settings.jobs if parallel.can_fork() else 1)
@@ -78,6 +78,8 @@ def _findings_between_objects(steps: Sequence[Step], settings: Settings) -> Iter
     yield from definitions.repeated(not_ignored, is_one_cluster=False)
     yield from definitions.installed_too_early(exact, checked)
     yield from hook_order.findings(not_ignored)
+    if settings.cluster:
+        yield from cluster_needs.findings(steps, checked, settings.cluster, settings.helm_option)
     for step in exact:
         if step.role is Role.EXISTING and (field := missing_identity_field(step.document.value)):
             yield step.finding(field, f"existing object ignored: {field} is missing or not a string")

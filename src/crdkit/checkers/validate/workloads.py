@@ -5,6 +5,7 @@ See https://kubernetes.io/docs/concepts/workloads/controllers/.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apimachinery.meta import paths
@@ -182,3 +183,21 @@ def _add_daemon_set_fields(pod: JsonObject, template_hash: str) -> None:
     term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["node"]}]}
     node_affinity = spec.setdefault("affinity", {}).setdefault("nodeAffinity", {})
     node_affinity["requiredDuringSchedulingIgnoredDuringExecution"] = {"nodeSelectorTerms": [term]}
+
+
+def assumed_classes(spec: JsonObject) -> Iterator[JsonObject]:
+    """Yield stand-ins for the PriorityClass and the RuntimeClass that a pod names. They agree with the pod's spec."""
+    if name := spec.get("priorityClassName"):
+        yield {
+            "apiVersion": "scheduling.k8s.io/v1",
+            "kind": "PriorityClass",
+            "metadata": {"name": name},
+            "value": spec.get("priority", 0),
+            "preemptionPolicy": spec.get("preemptionPolicy"),
+        }
+    if name := spec.get("runtimeClassName"):
+        runtime_class = {"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}}
+        runtime_class["handler"] = "assumed"
+        if "overhead" in spec:
+            runtime_class["overhead"] = {"podFixed": spec["overhead"]}
+        yield runtime_class

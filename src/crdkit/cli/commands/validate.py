@@ -2,18 +2,42 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from contextlib import ExitStack
+from functools import wraps
 from typing import Any
 
 import click
+from click.core import ParameterSource
 
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.files import CHART
+from crdkit.checkers.manifests.sources import CLUSTER
 from crdkit.checkers.report.findings import FailOn, Report, Severity
 from crdkit.checkers.validate import pipeline
+from crdkit.checkers.validate.live.connection import connect
 from crdkit.checkers.validate.settings import Settings
 from crdkit.cli import inputs, options, reporting
+
+
+def _connected(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Connect to the clusters of ``--against``. The first one's release is the default for ``--kube-version``."""
+
+    @wraps(command)
+    def wrapper(**values: Any) -> Any:
+        is_given = click.get_current_context().get_parameter_source("kube_versions") is not ParameterSource.DEFAULT
+        with reporting.input_errors(), ExitStack() as stack:
+            names = [source for source in values["against"] if source.startswith(CLUSTER)]
+            clusters = [stack.enter_context(connect(source)) for source in names]
+            if clusters and not is_given:
+                values["kube_versions"] = (
+                    clusters[0].release(lambda text: reporting.warn(f"crdkit: warning: {text}")),
+                )
+            return command(clusters=clusters, is_version_given=is_given, **values)
+
+    return wrapper
 
 
 @click.command(
@@ -41,7 +65,7 @@ from crdkit.cli import inputs, options, reporting
     type=options.SOURCE,
     metavar="SOURCE",
     help="Validate each object as an update if it already exists in SOURCE: a PATH, a git revision or"
-    " cluster:[CONTEXT]. Repeatable.",
+    " cluster:[CONTEXT]. A cluster also gives the version, the APIs and the default namespace. Repeatable.",
 )
 @click.option("--ignore-kind", multiple=True, metavar="KIND[.GROUP]", help="Do not check this kind. Repeatable.")
 @click.option(
@@ -64,6 +88,7 @@ from crdkit.cli import inputs, options, reporting
     help="How to handle unknown fields.",
 )
 @options.kube_versions
+@_connected
 @options.gates
 @reporting.report_options(fail_on=Severity.ERROR)
 @options.verbose

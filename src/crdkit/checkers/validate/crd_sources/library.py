@@ -20,6 +20,7 @@ from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_v
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.crd_sources import catalog, crd_cache
+from crdkit.checkers.validate.live.connection import LiveCluster
 
 CATALOG_HINT: Final = (
     "To download the missing CRDs, add: --crds "
@@ -100,9 +101,14 @@ class CRDLibrary:
 
     A location is anything that `loading.load` reads, or a template for `catalog.Catalog`. Raises `NoInput` if a
     location is unreadable, or if it has no CRDs and is neither a cluster nor a template.
+
+    The CRDs of live ``clusters`` come after the other locations, but before the catalogs. Those then only stand in for
+    a CRD that the first cluster has, and that the user may not read.
     """
 
-    def __init__(self, locations: Iterable[str] = (), options: ReadOptions | None = None) -> None:
+    def __init__(
+        self, locations: Iterable[str] = (), options: ReadOptions | None = None, clusters: Sequence[LiveCluster] = ()
+    ) -> None:
         self._options = options or ReadOptions()
         self._places: list[catalog.Catalog | _Collection] = []
         for location in locations:
@@ -110,6 +116,11 @@ class CRDLibrary:
                 self._places.append(catalog.Catalog(location))
             else:
                 self._places += _collect(location, self._options)
+        self._served: set[tuple[str, str]] | None = None
+        if clusters:
+            self._places += [_Collection(cluster.crd_files(), ()) for cluster in clusters]
+            self._places.sort(key=lambda place: isinstance(place, catalog.Catalog))
+            self._served = {(version.rpartition("/")[0], kind) for version, kind in clusters[0].discovery.kinds}
         self._collections = [place for place in self._places if isinstance(place, _Collection)]
         self.has_catalog = len(self._collections) < len(self._places)
 
@@ -136,8 +147,10 @@ class CRDLibrary:
         """
         fallback: list[tuple[Input, bool]] = []
         for place in self._places:
-            items = place.find(kind, versions, kube)
             is_catalog = isinstance(place, catalog.Catalog)
+            if is_catalog and self._served is not None and kind not in self._served:
+                continue
+            items = place.find(kind, versions, kube)
             found = [(item, is_catalog) for item in items]
             if _is_usable(items, kind, versions) or (items and not is_catalog):
                 return found

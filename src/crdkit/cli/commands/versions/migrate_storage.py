@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import sys
+from functools import partial
 from pathlib import Path
 
 import click
 
 from crdkit.checkers.remote.client import ApiError, Client, Unreachable
-from crdkit.checkers.remote.kubeconfig import ConfigError, default_paths, load_context
+from crdkit.checkers.remote.kubeconfig import ConfigError, find_context, load_context
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import counted
 from crdkit.checkers.versions.migration import migrator
@@ -51,7 +52,8 @@ def migrate_storage(
     if dry_run:
         options.warn_unused("with --dry-run", "force")
     try:
-        config = load_context([kubeconfig] if kubeconfig else default_paths(), context)
+        load = partial(load_context, [kubeconfig]) if kubeconfig else find_context
+        config = load(context, is_directory_trusted=True)  # This command reads no checkout.
         with contextlib.closing(Client(config)) as client:
             migrations = [Migration(client, crd) for crd in migrator.find_crds(client, names)]
             if not migrations:
