@@ -41,9 +41,12 @@ def test_child(apiserver, names):
     subprocess.run("kubectl create configmap a".split(), env={name: COPIED[name] for name in names}, check=True)
     apiserver.get("ConfigMap", "a")
 
-def test_by_name(apiserver):
+@pytest.mark.skipif("PYTEST_XDIST_WORKER" in os.environ, reason="the workers share the file, with the dead end")
+@pytest.mark.parametrize("damage", ["kubectl config unset users", "rm $KUBECONFIG", ": > ~/.kube/config", ":"])
+def test_by_name(apiserver, damage):
     config.load_kube_config("~/.kube/config")
     client.CoreV1Api().list_node()
+    subprocess.run(damage, shell=True, check=True)
 
 def test_without_the_fixture():
     assert subprocess.run("kubectl get nodes".split(), env=COPIED).returncode == 1

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
@@ -41,10 +40,9 @@ class Protection:
         """End the protection."""
         self._cleanup.close()
 
-    def clear_cache(self) -> None:
-        """Make kubectl and Helm forget the APIs of the test server."""
-        if os.path.lexists(directory := self._cover.cache_directory):
-            shutil.rmtree(directory, ignore_errors=True)
+    def refresh(self) -> None:
+        """Call `Cover.refresh`."""
+        self._cover.refresh()
 
     @contextmanager
     def leading_to(self, url: str, kubeconfig: str) -> Iterator[None]:
@@ -92,7 +90,7 @@ def protected() -> Iterator[Protection]:
             protection.close()
 
 
-def clear_cache() -> None:
-    """Make kubectl and Helm forget the APIs of the test server, if this process is protected."""
+def refresh() -> None:
+    """Undo what kubectl and Helm have kept from before a reset of the test server, if this process is protected."""
     if _USES:
-        _USES[0].clear_cache()
+        _USES[0].refresh()

@@ -222,7 +222,7 @@ class Server(RecordingClient):
 
     def _forget_apis(self) -> None:
         discovery_caches.forget(self.url)
-        protection.clear_cache()
+        protection.refresh()
 
     def kubeconfig_for(self, service_account: str, *, namespace: str = "default") -> str:
         """Write a kubeconfig that authenticates as a ServiceAccount, and return its path.
@@ -254,7 +254,7 @@ class Server(RecordingClient):
         and connections from this process to them raise `WrongCluster`. The ``apiserver`` fixture does this for you.
         """
         path = Path(kubeconfig or self.kubeconfig)
-        token = yaml.read(path.read_bytes()).value["users"][0]["user"]["token"]
+        token = yaml.read(path.read_bytes()).value["users"][0]["user"]["token"] if kubeconfig else self.token
         return redirect_clients(Address(self.url, token, path), self.certificate_authority)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -69,9 +70,41 @@ def test_the_files_of_a_killed_run_are_recovered_without_replacing_newer_ones(
         "kept": "kept",
         "new": "from the test",
         "both": "later",
-        "both.crdkit-5": "from the test",
     }
-    assert f"{home}/both.crdkit-5" in capsys.readouterr().err
+    (aside,) = (home / HOMES).glob("replaced-*/both")
+    assert aside.read_text() == "from the test"
+    assert str(aside.parent) in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("scripts", "files", "aside"),
+    [
+        (["mv a a.bak; echo new > a"], {"a": "new", "a.bak": "a", "d/f": "f"}, {}),
+        (["mv a a.bak; echo new > a; mv a.bak a"], {"a": "a", "d/f": "f"}, {}),
+        (["mv a a.bak", "mv a.bak a"], {"a": "a", "d/f": "f"}, {}),
+        (["mv a a.bak; echo new > a", "mv a.bak a"], {"a": "a", "d/f": "f"}, {"a": "new"}),
+        (["mv a x; mv d a; mv x d"], {"d": "a", "a/f": "f"}, {}),
+        (["mv d e; mkdir d; echo new > d/f"], {"a": "a", "d/f": "new", "e/f": "f"}, {}),
+        (["rm -r d; mkdir d; echo g > d/g"], {"a": "a", "d/g": "g"}, {"d/f": "f"}),
+        (["sed -i s/a/new/ a"], {"a": "new", "d/f": "f"}, {"a": "a"}),
+        (["rm a"], {"a": "a", "d/f": "f"}, {}),
+        (['ln -s "$(realpath a)" b; ln -s "$HOME/a" c'], {"a": "a", "b": "a", "c": "a", "d/f": "f"}, {}),
+    ],
+)
+def test_no_content_is_lost(home: Path, scripts: list[str], files: dict[str, str], aside: dict[str, str]) -> None:
+    def contents(directory: Path) -> dict[str, str]:
+        paths = [*directory.glob("[a-z]*"), *directory.glob("[a-z]*/*")]
+        return {str(path.relative_to(directory)): path.read_text().strip() for path in paths if path.is_file()}
+
+    (home / "d").mkdir()
+    (home / "a").write_text("a")
+    (home / "d/f").write_text("f")
+    for script in scripts:
+        with use(home) as linked:
+            variables = linked.variables | {"PATH": os.defpath}
+            subprocess.run(["/bin/sh", "-ec", script], cwd=variables["HOME"], env=variables, check=True)
+    assert contents(home) == files
+    assert [contents(directory) for directory in (home / HOMES).glob("replaced-*")] == ([aside] if aside else [])
 
 
 def test_a_missing_home_directory_is_not_created(home: Path) -> None:

@@ -123,6 +123,24 @@ def test_a_suite_can_ask_for_the_real_cluster(wrapper: str, rights: Rights, deco
 
 @slow
 @pytest.mark.parametrize("rights", Rights)
+def test_an_argument_that_names_the_real_kubeconfig_is_replaced(rights: Rights, decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, rights)
+    script = 'cd ~/.kube; crdkit run -- sh -c \'cat "$1" "${2#*=}"\' - config "--kubeconfig=$HOME/.kube/config"'
+    output = machine.run(["sh", "-c", script]).stdout
+    assert (output.count('"current-context":"crdkit"'), decoy.url in output) == (2, False), output
+
+
+@slow
+@pytest.mark.parametrize("rights", Rights)
+def test_run_provides_the_file_to_a_user_without_a_kubeconfig(rights: Rights, decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, rights)
+    shutil.rmtree(machine.home / ".kube")
+    process = machine.run("""crdkit run -- sh -c 'cmp "$KUBECONFIG" ~/.kube/config'""")
+    assert (process.returncode, list((machine.home / ".kube").iterdir())) == (0, []), process.stdout
+
+
+@slow
+@pytest.mark.parametrize("rights", Rights)
 def test_an_inner_envtest_keeps_the_server_of_an_outer_run(rights: Rights, decoy: Decoy, tmp_path: Path) -> None:
     script = f"""cmp "$KUBECONFIG" ~/.kube/config && ! grep -q -e {DEAD_END} -e {decoy.url} "$KUBECONFIG" """
     command = ["crdkit", "run", "--", "crdkit", "envtest", "--allow-unused", "--", "sh", "-c", script]

@@ -103,7 +103,7 @@ async def run_in_foreground(
         from crdkit.simulation.supervision import windows  # noqa: PLC0415 (Windows only)
 
         with Cover() as cover, cover.leading_to(kubeconfig):
-            return await windows.run(arguments, cover.for_child(environment))
+            return await windows.run(list(map(cover.for_argument, arguments)), cover.for_child(environment))
     with Command(arguments, environment, temporary=temporary, kubeconfig=kubeconfig) as command:
         for number in forwarded_signals():
             asyncio.get_running_loop().add_signal_handler(number, command.forward, number)

@@ -1,18 +1,23 @@
 """A second home directory, with a link to each entry of the user's own apart from ``.kube``. POSIX only.
 
 A program that gets it as ``HOME`` keeps its caches and logins. What it creates beside the links is moved to the user's
-home directory afterwards. Programs record paths below ``HOME``, as in a virtual environment. So the same few
-directories are used again and again, and each is a link to the user's home while it is not in use.
+home directory afterwards, and an entry whose link it has renamed is renamed too. It may also have moved a link to any
+other place, so an entry is never deleted, and one that is replaced is put aside.
+
+Programs record paths below ``HOME``, as in a virtual environment. So the same few directories are used again and again,
+and each is a link to the user's home while it is not in use.
 """
 
 from __future__ import annotations
 
 import fcntl
+import filecmp
 import itertools
 import os
 import re
 import shutil
 import sys
+import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -45,30 +50,33 @@ class LinkedHome:
             if not os.environ.get(variable) and shutil.which(program) and not _is_go_setting(variable, home)
         }
         """The variables for a program that uses the directory."""
+        self._linked: set[str] = set()
         if path.is_symlink():
             path.unlink()
         path.mkdir(parents=True, exist_ok=True)
-        for entry in path.iterdir():  # An earlier user may have been killed.
-            if entry.name == _KUBE or (entry.is_symlink() and os.path.lexists(home / entry.name)):
+        for entry in path.iterdir():  # An earlier user may have been killed, and may have had another home directory.
+            is_foreign = entry.is_symlink() and not self._linked_name(entry) and os.path.lexists(home / entry.name)
+            if entry.name == _KUBE or (is_foreign and entry.readlink().name == entry.name):
                 _delete(entry)
         (path / _KUBE).symlink_to(kube)
 
     def synchronize(self) -> None:
-        """Move what is new here to the user's home directory, and link what is new there."""
-        links = set()
-        for name in set(os.listdir(self._path)) - {_KUBE}:  # noqa: PTH208 (this runs around each test)
-            if _target(f"{self._path}/{name}") == f"{self._home}/{name}":
-                links.add(name)
-            elif os.access(self._home, os.W_OK):
-                _move(self._path / name, self._home / name)
+        """Apply to the user's home directory what was renamed or created here, and link what is new there."""
+        if os.access(self._home, os.W_OK):
+            self._apply_renames()
+            for entry in self._entries():
+                if self._linked_name(entry) != entry.name:
+                    self._move(entry, self._home / entry.name, merges=entry.name not in self._linked)
         names = set()
         with suppress(FileNotFoundError, NotADirectoryError, PermissionError):  # The user has no home directory.
-            names = set(os.listdir(self._home)) - {_KUBE}  # noqa: PTH208
-        for name in links - names:
-            os.unlink(f"{self._path}/{name}")  # noqa: PTH108
-        for name in names - links:
-            with suppress(FileExistsError):  # A program has been faster, and the next call moves its file.
-                os.symlink(f"{self._home}/{name}", f"{self._path}/{name}")  # noqa: PTH211
+            names = {entry.name for entry in self._home.iterdir()} - {_KUBE}
+        for entry in self._entries():
+            if self._linked_name(entry) == entry.name and entry.name not in names:
+                entry.unlink()
+        for name in names:
+            with suppress(FileExistsError):
+                (self._path / name).symlink_to(self._home / name)
+        self._linked = names
 
     @contextmanager
     def in_use(self) -> Iterator[None]:
@@ -85,11 +93,53 @@ class LinkedHome:
     def _retire(self) -> None:
         self.synchronize()
         for entry in self._path.iterdir():
-            if entry.name == _KUBE or _target(entry) == f"{self._home}/{entry.name}":
+            if entry.name in (_KUBE, self._linked_name(entry)):
                 _delete(entry)
         with suppress(OSError):  # It has files that could not be moved.
             self._path.rmdir()
             self._path.symlink_to(self._home)
+
+    def _entries(self) -> list[Path]:
+        return [entry for entry in self._path.iterdir() if entry.name != _KUBE]
+
+    def _linked_name(self, entry: Path) -> str | None:
+        """Return the name of the entry in the user's home directory to which a path is a link, if it is one."""
+        target = entry.readlink() if entry.is_symlink() else None
+        return target.name if target and target.parent == self._home else None
+
+    def _apply_renames(self) -> None:
+        """Put each entry whose link has been renamed in the place of that link. It then counts as a new entry."""
+        for entry in self._entries():
+            name = self._linked_name(entry)
+            is_renamed = name and self._linked_name(self._path / name) != name
+            if name and is_renamed and os.path.lexists(self._home / name) and name != HOMES.parts[0]:
+                entry.unlink()
+                shutil.move(self._home / name, entry)
+
+    def _move(self, source: Path, target: Path, *, merges: bool) -> None:
+        """Move a file or directory. If the target is not known to have been replaced, the move ``merges`` with that."""
+        try:
+            if merges and _is_directory(source) and target.is_dir():
+                for entry in source.iterdir():
+                    self._move(entry, target / entry.name, merges=True)
+                _remove_if_empty(source)
+                return
+            if source.is_file() and target.is_file() and filecmp.cmp(source, target, shallow=False):
+                source.unlink()
+                return
+            if os.path.lexists(target):
+                is_outdated = merges and source.lstat().st_mtime_ns < target.lstat().st_mtime_ns
+                self._put_aside(source if is_outdated else target, target)
+                if is_outdated:
+                    return
+            shutil.move(source, target)
+        except OSError as error:
+            sys.stderr.write(f"crdkit: cannot move {source} to {target}: {error.strerror}\n")
+
+    def _put_aside(self, path: Path, place: Path) -> None:
+        directory = Path(tempfile.mkdtemp(prefix="replaced-", dir=self._path.parent))
+        shutil.move(path, directory / place.name)
+        sys.stderr.write(f"crdkit: the earlier version of {place} is in {directory}\n")
 
 
 @contextmanager
@@ -129,40 +179,12 @@ def _is_go_setting(variable: str, home: Path) -> bool:
     return False
 
 
-def _move(source: Path, target: Path) -> None:
-    """Move a file or directory. Directories are merged, and a file replaces only an older file."""
-    try:
-        is_directory = source.is_dir() and not source.is_symlink()
-        if is_directory and target.is_dir():
-            for entry in source.iterdir():
-                _move(entry, target / entry.name)
-            _remove_if_empty(source)
-            return
-        if os.path.lexists(target) and (
-            is_directory or (target.is_dir() and not target.is_symlink()) or _is_older(source, target)
-        ):
-            target = target.with_name(f"{target.name}.crdkit-{source.lstat().st_mtime_ns}")
-            sys.stderr.write(f"crdkit: the test's {source.name} is in {target}, because another one has its place\n")
-        if target.is_symlink():
-            target.unlink()  # shutil.move would follow it.
-        shutil.move(source, target)
-    except OSError as error:
-        sys.stderr.write(f"crdkit: cannot move {source} to {target}: {error.strerror}\n")
-
-
-def _is_older(path: Path, other: Path) -> bool:
-    return path.lstat().st_mtime_ns < other.lstat().st_mtime_ns
-
-
-def _target(link: str | Path) -> str | None:
-    try:
-        return os.readlink(link)  # noqa: PTH115
-    except OSError:  # It is not a link.
-        return None
+def _is_directory(path: Path) -> bool:
+    return path.is_dir() and not path.is_symlink()
 
 
 def _delete(path: Path) -> None:
-    if path.is_dir() and not path.is_symlink():
+    if _is_directory(path):
         shutil.rmtree(path)
     else:
         path.unlink()

@@ -45,7 +45,8 @@ def main(settings: str, *arguments: str) -> int:
             if network_of:  # This comes first, because it is impossible from another user namespace.
                 _join(network_of)
             if kubeconfig is not None:
-                cover = stack.enter_context(Cover())
+                cover = stack.enter_context(Cover(needs_kube_directory=bool(kubeconfig)))
+                arguments = tuple(map(cover.for_argument, arguments))
                 if kubeconfig:
                     stack.enter_context(cover.leading_to(kubeconfig))
         except OSError as error:

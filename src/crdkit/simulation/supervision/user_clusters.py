@@ -17,22 +17,20 @@ import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Self
+from typing import Final, Self
 
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
-
-if TYPE_CHECKING:
-    from crdkit.simulation.supervision.linked_home import LinkedHome
 
 ALLOW_VARIABLE: Final = "CRDKIT_ALLOW_REAL_CLUSTER"
 TEST_KUBECONFIG_VARIABLE: Final = "CRDKIT_KUBECONFIG"
 """It repeats ``KUBECONFIG`` if crdkit has set that, so that an inner crdkit knows a test server from a real cluster."""
 PYTHON_SITE: Final = str(Path(__file__).with_name("python_site"))
 """The directory that makes Python's clients use ``KUBECONFIG`` and not a pod's files, if it is on ``PYTHONPATH``."""
-DEAD_END: Final = f"https://127.0.0.1:1/crdkit-hides-your-cluster/unless/{ALLOW_VARIABLE}=1"
+DEAD_END: Final = f"https://127.0.0.1:14/crdkit-hides-your-cluster/unless/{ALLOW_VARIABLE}=1"
 """The server that clients find while there is no test server. They print the path when they fail to connect.
 
-With an empty kubeconfig, kubectl would try localhost:8080, and client-go the pod's ServiceAccount.
+With an empty kubeconfig, kubectl would try localhost:8080, and client-go the pod's ServiceAccount. The port is
+privileged and unassigned. Tests often take port 1 for a closed one, and must not get `WrongCluster` there.
 """
 
 _OVERRIDING_VARIABLES: Final = (
@@ -60,9 +58,13 @@ class Cover:
 
     It changes this process, and so all that it starts. Clients find the server of `leading_to`, or else that of an
     outer crdkit. Without either, a user who has a cluster finds `DEAD_END`, and another user finds none, as before.
+
+    A mount and another ``HOME`` both have side effects. So ``~/.kube`` is replaced only if there is something to hide,
+    or if the caller ``needs_kube_directory`` for a test server.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, needs_kube_directory: bool = False) -> None:
+        self._needs_kube_directory = needs_kube_directory
         self._original = dict(os.environ)
         self.is_hiding = os.environ.get(ALLOW_VARIABLE) != "1"
         """False if the user has asked for a real cluster. Then only `leading_to` has an effect, on the variables."""
@@ -72,8 +74,7 @@ class Cover:
         self._is_in_pod = not self.outer_kubeconfig and os.path.lexists(SERVICE_ACCOUNT)
         self._variables: dict[str, str] = {}
         """What this object has set in the environment."""
-        self._is_home_covered = False
-        self._linked_home: LinkedHome | None = None
+        self._hidden_paths = {name for path in self.kubeconfigs for name in (str(path), os.path.realpath(path))}
         self._cleanup = ExitStack()
 
     def __enter__(self) -> Self:
@@ -89,21 +90,22 @@ class Cover:
     def __exit__(self, *exception: object) -> None:
         self._cleanup.close()
 
-    @property
-    def cache_directory(self) -> Path:
-        """The directory in which kubectl and Helm keep the discovery of the test server."""
-        return self._kubeconfig.with_name("cache")
+    def refresh(self) -> None:
+        """Make kubectl and Helm forget the test server's APIs, and copy its kubeconfig to ``~/.kube`` again."""
+        if os.path.lexists(cache := self._kubeconfig.with_name("cache")):
+            shutil.rmtree(cache, ignore_errors=True)
+        if self.is_hiding and "KUBECACHEDIR" in self._variables:
+            _overwrite(self._kubeconfig, _read(self._variables["KUBECONFIG"]))
 
     @contextmanager
     def leading_to(self, kubeconfig: str) -> Iterator[None]:
         """Make the cluster and the user of a kubeconfig the default of all clients, during a ``with`` block."""
         with ExitStack() as stack:
             variables = {"KUBECONFIG": kubeconfig, TEST_KUBECONFIG_VARIABLE: kubeconfig}
-            variables |= {"KUBECACHEDIR": str(self.cache_directory), **_direct_to_loopback()}
+            variables |= {"KUBECACHEDIR": str(self._kubeconfig.with_name("cache")), **_direct_to_loopback()}
             if self.is_hiding:
                 stack.callback(_overwrite, self._kubeconfig, _read(self._kubeconfig))
                 _overwrite(self._kubeconfig, _read(kubeconfig))
-                variables |= self._home_variables(stack)
             stack.enter_context(self._setting(variables))
             yield
 
@@ -115,28 +117,56 @@ class Cover:
         if not self._variables:
             return dict(environment)
         copied = {name for name, value in environment.items() if value == self._original.get(name)}
-        if not set(self.kubeconfigs).isdisjoint(map(Path, environment.get("KUBECONFIG", "").split(os.pathsep))):
+        if any(map(self._is_hidden, environment.get("KUBECONFIG", "").split(os.pathsep))):
             copied.add("KUBECONFIG")
         result = {name: value for name, value in environment.items() if not (name in copied and is_overriding(name))}
         has_own_home = environment.get("HOME") not in (None, self._original.get("HOME"), self._variables.get("HOME"))
         missing = set() if has_own_home else {name for name in self._variables if not environment.get(name)}
         return result | {name: value for name, value in self._variables.items() if name in copied | missing}
 
+    def for_argument(self, argument: str) -> str:
+        """Return an argument with the test's kubeconfig in place of the user's, as in ``--kubeconfig=PATH``.
+
+        A shell or make has often expanded ``~/.kube/config`` before crdkit starts.
+        """
+        name, equals, path = argument.rpartition("=")
+        return f"{name}{equals}{self._kubeconfig}" if self.is_hiding and self._is_hidden(path) else argument
+
+    def _is_hidden(self, path: str) -> bool:
+        if not any(path.endswith(os.path.basename(hidden)) for hidden in self._hidden_paths):  # noqa: PTH119
+            return False
+        return not self._hidden_paths.isdisjoint((os.path.abspath(path), os.path.realpath(path)))  # noqa: PTH100
+
     def _hide(self) -> None:
         variables = _direct_to_loopback()
         if self.outer_kubeconfig:
             _overwrite(self._kubeconfig, _read(self.outer_kubeconfig))
-        if self.kubeconfigs or self._is_in_pod:
-            self._is_home_covered = self._mount()
+        has_clusters = self.kubeconfigs or self._is_in_pod
+        if has_clusters or self._needs_kube_directory:
             kubeconfig = self.outer_kubeconfig or str(self._kubeconfig)
             variables |= {"KUBECONFIG": kubeconfig, TEST_KUBECONFIG_VARIABLE: kubeconfig}
-            variables |= self._home_variables(self._cleanup)
+            variables |= self._cover_files()
         elif self.outer_kubeconfig:
             return  # The variables of --in-cluster are the outer server's.
         self._cleanup.enter_context(self._setting(variables))
 
+    def _cover_files(self) -> dict[str, str]:
+        """Mount over the files that lead to a cluster, or make another home directory. Return the variables for it."""
+        home = next(iter(_homes()), None)
+        is_needed = self._needs_kube_directory or (home is not None and home / ".kube/config" in self.kubeconfigs)
+        if home and is_needed:
+            with suppress(OSError):  # It exists, or the home directory is read-only.
+                (home / ".kube").mkdir(0o750)  # A mount needs it, and kubectl creates it just the same.
+        is_covered = self._mount() and home is not None and os.path.isdir(home / ".kube")  # noqa: PTH112
+        if sys.platform == "win32" or is_covered or not is_needed:
+            return {"HOME": os.environ["HOME"]} if "HOME" in os.environ else {}  # A child without it looks in passwd.
+        from crdkit.simulation.supervision import linked_home
+
+        reserved = linked_home.reserved(home, self._kubeconfig.parent, fallback=self._directory / "home")
+        return self._cleanup.enter_context(reserved).variables
+
     def _mount(self) -> bool:
-        """Mount over the files that lead to a cluster, if that is possible. Return whether ``~/.kube`` is covered."""
+        """Mount over the files that lead to a cluster, and return whether that was possible."""
         if sys.platform != "linux":
             return False
         from crdkit.simulation.supervision.linux import private_mounts
@@ -146,23 +176,7 @@ class Cover:
         sources |= dict.fromkeys(directories, self._kubeconfig.parent)
         if self._is_in_pod:  # Some clients take even an empty directory of this name for a pod's.
             sources[Path(SERVICE_ACCOUNT).parent] = Path(tempfile.mkdtemp(dir=self._directory))
-        is_mounted = self._cleanup.enter_context(private_mounts.mounted(sources, self._directory))
-        return is_mounted and any(home / ".kube" in directories for home in _homes()[:1])
-
-    def _home_variables(self, stack: ExitStack) -> dict[str, str]:
-        """Return the variables for another home directory, unless a mount serves, or a test has set one itself."""
-        if sys.platform == "win32" or self._is_home_covered or os.environ.get("HOME") != self._original.get("HOME"):
-            return {}
-        from crdkit.simulation.supervision import linked_home
-
-        if self._linked_home is None:
-            home = next(iter(_homes()), None)
-            reserved = linked_home.reserved(home, self._kubeconfig.parent, fallback=self._directory / "home")
-            self._linked_home = self._cleanup.enter_context(reserved)
-        else:
-            self._linked_home.synchronize()
-        stack.callback(self._linked_home.synchronize)
-        return self._linked_home.variables
+        return bool(sources) and self._cleanup.enter_context(private_mounts.mounted(sources, self._directory))
 
     @contextmanager
     def _setting(self, variables: Mapping[str, str]) -> Iterator[None]:
