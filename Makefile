@@ -89,6 +89,10 @@ differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-a
 	KUBE_RELEASE=$(KUBE) $(BIN)/pytest -q --require-programs tests/differential
 	KUBE_RELEASE=$(KUBE) $(BIN)/python -m scripts.differential $(DIFFERENTIAL)
 
+.PHONY: dry-run
+dry-run: $(STAMP) tools ## Compare validate with kubectl and Helm on a real kube-apiserver of KUBE; pass paths and options as DRY_RUN="charts/app --spellings 5000"
+	KUBE_RELEASE=$(KUBE) $(BIN)/python -m scripts.dry_run $(DRY_RUN)
+
 .PHONY: conformance
 conformance: $(STAMP) tools ## Run Kubernetes' conformance specs of KUBE against crdkit; pass options as CONFORMANCE="--focus Watchers"
 	$(BIN)/python -m scripts.conformance $(KUBE) $(CONFORMANCE)

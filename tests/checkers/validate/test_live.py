@@ -151,6 +151,16 @@ def test_a_user_of_one_namespace_gets_a_useful_result(apiserver: Server) -> None
     assert "field is immutable" in errors(deployment(app="other"))[0]
 
 
+def test_an_update_is_merged_as_kubectl_would(apiserver: Server) -> None:
+    ports = [{"name": "http", "port": 80}]
+    hook = deployment() | {"metadata": {"name": "a", "annotations": {"helm.sh/hook": "pre-install"}}}
+    apiserver.apply([CLASSES[0], obj("Service", "a", spec={"ports": ports})])
+    apiserver.request("POST", "/apis/apps/v1/namespaces/default/deployments?fieldManager=kubectl-create", hook)
+    without_spec = obj("IngressClass", "a", "networking.k8s.io/v1")
+    assert errors(without_spec, obj("Service", "a", spec={"ports": ports * 2}), options="--method=client-side") == []
+    assert "field is immutable" in errors(deployment(app="other") | {"metadata": hook["metadata"]})[0]
+
+
 def secret_policy(expression: str) -> list[dict[str, object]]:
     rules = policy({"expression": "false", "messageExpression": f"'was ' + {expression}"})
     rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["*"], "resources": ["secrets"]}

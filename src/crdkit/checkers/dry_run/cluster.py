@@ -241,10 +241,15 @@ class TargetCluster:
             self._with_managers.discard(entry.key)
 
     async def restore_history(self, old: JsonObject) -> None:
-        """Give a stored object what a create has dropped from ``old``: managedFields, and a CRD's storedVersions."""
+        """Give a stored object what a create has dropped from ``old``: managedFields, and a CRD's storedVersions.
+
+        An object from a cluster is no manifest, so only what kubectl has recorded on it counts as applied.
+        """
         managers = items_at(old, "metadata", "managedFields")
         versions = items_at(old, "status", "storedVersions") if is_crd(old) else []
         resource = self.find(old)
+        if resource and string_at(old, "metadata", "uid"):
+            self._last_applied[_storage_key(resource, old)] = kubectl_apply.recorded(old) or {}
         if not (resource and (managers or versions) and (entry := self._stored(resource, old))):
             return
         stored = deep_copy(await resource.main.read(entry))

@@ -15,7 +15,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, string_at, value_at
+from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
@@ -31,6 +31,7 @@ so a change to the immutable template is an error.
 """
 HOOKS: Final = ("helm.sh/hook", "argocd.argoproj.io/hook")
 """The annotations that make an object a hook of Helm or Argo CD."""
+_KUBECTL_MANAGERS: Final = ("kubectl", "kubectl-client-side-apply", "kubectl-create")
 _NOT_UPDATED: Final = {
     _SYNC_OPTIONS: ("force=true",),
     "kapp.k14s.io/update-strategy": ("always-replace", "fallback-on-replace", "skip"),
@@ -70,7 +71,10 @@ def is_created(document: Document, old: Document) -> bool:
     they are by Helm (`Document.is_create_only`).
 
     If the ``old`` object shows that a cluster still has an upgrade hook of a chart, only the delete policy counts.
+    If it shows that kubectl applies a plain manifest, no annotation counts.
     """
+    if document.origin.tool is Tool.UNKNOWN and old.is_exported and _is_written_by_kubectl(old.value):
+        return False
     is_upgrade_hook = document.origin.tool is Tool.HELM and hooks.events(document) & {"pre-upgrade", "post-upgrade"}
     if is_upgrade_hook and old.is_exported:
         return hooks.is_recreated(document) or document.is_create_only
@@ -82,6 +86,11 @@ def is_created(document: Document, old: Document) -> bool:
     is_annotated = any(settings(document, name) & {*known} for name, known in _NOT_UPDATED.items())
     is_forced = document.is_create_only or is_annotated
     return is_forced and not is_crd(document.value)  # Recreating a CRD would delete its custom resources.
+
+
+def _is_written_by_kubectl(live: JsonObject) -> bool:
+    managers = {string_at(entry, "manager") for entry in items_at(live, "metadata", "managedFields")}
+    return not managers.isdisjoint(_KUBECTL_MANAGERS)
 
 
 def expanded(old: JsonObject, new: JsonObject) -> JsonObject:

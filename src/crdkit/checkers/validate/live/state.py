@@ -48,8 +48,8 @@ class ClusterState:
     def in_default_namespace(self, document: Document) -> Document:
         """Return a manifest of a namespaced kind with the context's namespace, unless it or its release has one."""
         metadata = document.value.get("metadata")
-        is_placed = not isinstance(metadata, dict) or metadata.get("namespace") or document.release_namespace
-        if is_placed or self.namespace == DEFAULT_NAMESPACE:
+        is_placed = document.release_namespace or self.namespace == DEFAULT_NAMESPACE
+        if is_placed or not isinstance(metadata, dict) or metadata.get("namespace"):
             return document
         return replace(document, value=document.value | {"metadata": metadata | {"namespace": self.namespace}})
 

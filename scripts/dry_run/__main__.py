@@ -1,0 +1,48 @@
+"""Give the same files to crdkit validate --against cluster: and to kubectl or Helm, and list the verdicts that differ.
+
+The cluster is a real kube-apiserver: the release in KUBE_RELEASE, or else the one on the PATH. Each PATH is a chart,
+or a file or directory of manifests.
+"""
+
+from __future__ import annotations
+
+import argparse
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.sources import read_source
+from scripts.control_plane.processes import control_plane
+from scripts.differential.servers import RELEASE
+from scripts.dry_run.judge import Judge
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="python -m scripts.dry_run", description=__doc__)
+    parser.add_argument("paths", nargs="*", type=Path, metavar="PATH")
+    parser.add_argument("--spellings", type=int, default=500, help="the number of generated files")
+    parser.add_argument("--seed", type=int, default=0)
+    parser.add_argument("--crdkit", help="the program to judge, if not the one of this environment")
+    options = parser.parse_args()
+    directory = Path(tempfile.mkdtemp(prefix="crdkit-dry-run-")).resolve()
+    with control_plane(RELEASE) as plane:
+        crdkit = [options.crdkit] if options.crdkit else [sys.executable, "-m", "crdkit"]
+        judge = Judge(plane, directory, crdkit, options.seed)
+        judge.compare_spellings(options.spellings)
+        for path in options.paths:
+            if (path / "Chart.yaml").exists():
+                judge.compare_chart(path.resolve())
+            else:
+                values = [document.value for document in documents.objects(read_source(str(path)))]
+                judge.compare_manifests([value for value in values if {"kind", "metadata"} <= value.keys()])
+    counts = ", ".join(f"{count} {sort}" for sort, count in sorted(judge.tally.counts.items()))
+    print(*judge.tally.differences, counts, sep="\n")
+    if judge.tally.differences:
+        sys.exit(f"The files are in {directory}.")
+    shutil.rmtree(directory)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,108 @@
+"""Asks ``crdkit validate --against cluster:`` and kubectl or Helm about the same files, and compares the verdicts."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final, NamedTuple
+
+_FORBIDDEN: Final = re.compile(r'is forbidden: User "[^"]*" cannot |attempting to grant RBAC permissions')
+_BEYOND_DRY_RUN: Final = "its pods cannot be created"
+"""crdkit also tries a workload's first pod, which a real server's dry run does not."""
+
+
+class Verdict(NamedTuple):
+    """What a program says about a file or a chart."""
+
+    error: str = ""
+    is_unchecked: bool = False
+
+
+@dataclass
+class Tally:
+    """The number of verdicts of each sort, and a description of each that differs."""
+
+    counts: Counter[str] = field(default_factory=Counter)
+    differences: list[str] = field(default_factory=list)
+
+    def add(self, name: str, real: Verdict, ours: Verdict) -> None:
+        """Compare two verdicts. crdkit does not check the user's rights, but must say what it could not read."""
+        if _FORBIDDEN.search(real.error):
+            sort = "unchecked" if ours.is_unchecked or ours.error else "false pass"
+        elif bool(real.error) == bool(ours.error):
+            sort = "both reject" if real.error else "both accept"
+        elif real.error:
+            sort = "unchecked" if ours.is_unchecked else "false pass"
+        else:
+            sort = "false error"
+        self.counts[sort] += 1
+        if sort.startswith("false"):
+            self.differences.append(f"{sort}: {name}\n  {(real.error or ours.error).strip()[:400]}")
+
+
+@dataclass(frozen=True)
+class Programs:
+    """Runs the programs as the user, and in the namespace, of a kubeconfig's context."""
+
+    crdkit: Sequence[str]
+    kubeconfig: Path
+
+    def run(self, *command: str | Path) -> subprocess.CompletedProcess[str]:
+        directory = self.kubeconfig.parent
+        variables = {"KUBECONFIG": str(self.kubeconfig), "KUBECACHEDIR": str(directory / "cache")}
+        return subprocess.run(
+            command, cwd=directory, env=os.environ | variables, capture_output=True, errors="replace", check=False
+        )
+
+    def verdict(self, *command: str | Path) -> Verdict:
+        """Return the verdict of kubectl or Helm."""
+        process = self.run(*command)
+        return Verdict(process.stderr if process.returncode else "")
+
+    def kubectl_verdicts(self, names: dict[Path, str], *flags: str) -> dict[Path, Verdict]:
+        """Return the verdict on each file of one directory, given the name of its object.
+
+        One process gets all files. Only a file about which its output leaves a doubt gets a process of its own.
+        """
+        command = ["kubectl", "apply", "--dry-run=server", *flags, "--filename"]
+        process = self.run(*command, next(iter(names)).parent)
+        accepted = set(re.findall(r"(?m)^[^/ ]+/(\S+) ", process.stdout))
+        parts = re.split(r"(?m)^(?=Error from server|error[: ]|resource mapping|unable to|Warning:)", process.stderr)
+        errors = {Path(path): part for part in parts for path in re.findall(r'(/[^\s"]+\.yaml)\b', part)}
+        repeated = {name for name, count in Counter(names.values()).items() if count > 1}
+        verdicts = {}
+        for path, name in names.items():
+            if path in errors:
+                verdicts[path] = Verdict(errors[path])
+            else:
+                verdicts[path] = Verdict() if name in accepted - repeated else self.verdict(*command, path)
+        return verdicts
+
+    def crdkit_verdicts(self, paths: Sequence[Path], *options: str) -> dict[Path, Verdict]:
+        """Return the verdict on each of some files or charts. A file without objects gets a process of its own."""
+        process = self.run(*self.crdkit, "validate", "--against=cluster:", "--output=json", *options, *paths)
+        if process.returncode == 2 or not process.stdout:
+            return dict.fromkeys(paths, Verdict(process.stderr))
+        report = json.loads(process.stdout)
+        errors = [entry for entry in report["findings"] if entry["severity"] == "error"]
+        errors = [entry for entry in errors if _BEYOND_DRY_RUN not in entry["message"]]
+        messages = {self._given(entry["file"], paths): entry["message"] for entry in errors}
+        reasons = {self._given(entry["file"], paths): entry["reason"] for entry in report["unchecked"]}
+        verdicts = {}
+        for path in paths:
+            has_no_objects = reasons.get(path, "").startswith("no objects")
+            if has_no_objects and path not in messages and len(paths) > 1:
+                verdicts |= self.crdkit_verdicts([path], *options)
+            else:
+                verdicts[path] = Verdict(messages.get(path, ""), path in reasons and not has_no_objects)
+        return verdicts
+
+    def _given(self, file: str, paths: Sequence[Path]) -> Path:
+        """Return the path on the command line to which a file of a report belongs."""
+        return paths[0] if len(paths) == 1 else self.kubeconfig.parent / file
