@@ -1,0 +1,1 @@
+"""Compares `crdkit validate` with kubectl and Helm on the same files."""
