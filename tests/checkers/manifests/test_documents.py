@@ -107,9 +107,74 @@ def test_continues_after_a_malformed_document() -> None:
 
 
 def test_reports_malformed_json() -> None:
-    assert errors('{"kind": }', "a.json") == [
-        ("json parse error: invalid character '}' looking for beginning of value", 1)
+    assert errors('{"kind": ]', "a.json") == [
+        ("json parse error: invalid character ']' looking for beginning of value", 1)
     ]
+
+
+@pytest.mark.parametrize("file", ["a.json", "a.yaml"])
+@pytest.mark.parametrize(
+    ("text", "line"),
+    [
+        ('{\n"a": "b"\n"c": 1\n}\n', 3),
+        ('\n{\r\n"a": [\r\n"\\d"]}\r\n', 4),
+        ('{\n"a": {\n"b": 1}\n\n\n', 3),
+        ('{}\n{}\n{\n"a": 1,\n}', 5),
+        ('{\n"a": 1\n}\n}\n', 4),
+    ],
+)
+def test_a_json_syntax_error_has_its_own_line(text: str, line: int, file: str) -> None:
+    ((message, found),) = errors(text, file)
+    assert message.startswith("json parse error: ")
+    assert found == line
+
+
+def test_a_json_file_that_is_valid_only_as_yaml_is_read_and_keeps_its_error() -> None:
+    (document,) = scanned('{\n"kind": "A",\n}\n', "a.json")
+    assert document.value == {"kind": "A"}
+    assert document.json_error is not None
+    assert document.json_error.line == 3
+    assert scanned("{kind: A}")[0].json_error is None
+
+
+def test_only_json_has_the_escapes_of_json() -> None:
+    assert [item.value for item in scanned('{"a": "\\/\\ud83d\\ude00"}\n---\nb: 1')] == [{"a": "/😀"}, {"b": 1}]
+    assert errors('---\n{"a": "\\/"}') == [("yaml: found unknown escape character", 2)]
+
+
+@pytest.mark.parametrize(
+    ("data", "value"),
+    [
+        (b"a: |\n  abc", "abc\n"),
+        (b"a: >+\r\n  abc", "abc\n"),
+        (b"a: |-\n  abc", "abc"),
+        (b"a: |\r\r\n  b\r\r\n  c\r\r\n", "b\nc\n"),
+        (b"# caf\xe9\na: caf\xe9\n", "caf\ufffd"),
+        (b'{"a": "caf\xe9"}', "caf\ufffd"),
+        ("a: é".encode("utf-16"), "é"),
+        ("a: é".encode("utf-8-sig"), "é"),
+        ("# one\n---\n\ufeffa: b\n---\u00a0\n".encode(), "b"),
+        (b"a: b\n---# end\n", "b"),
+    ],
+)
+def test_reads_text_as_kubectl_does(data: bytes, value: str) -> None:
+    assert [document.value for document in documents.parsed(documents.parse(data, "a.yaml"))] == [{"a": value}]
+
+
+@pytest.mark.parametrize(
+    ("data", "message", "line"),
+    [
+        (b"\xef\xbb\xbfa: 1\nb: caf\xe9 au lait\n", "invalid trailing UTF-8 octet", 2),
+        (b"---# start\na: 1\n", "mapping values are not allowed in this context", 2),
+        (b"a: 1\n\xef\xbb\xbf---\nb: 2\n", "a byte order mark inside a file is read as text", 2),
+        (b"a: 1\n---\nb: 1\nc: [d?e]\n", "quote a value that has a '?'", 4),
+        (b"{a: 1,\n b: [2,\n c: 3}\n", "did not find expected ',' or ']'", 3),
+    ],
+)
+def test_rejects_what_kubectl_rejects_at_the_line_of_the_cause(data: bytes, message: str, line: int) -> None:
+    (error,) = [item for item in documents.scan_bytes(data, "a.yaml") if isinstance(item, DocumentError)]
+    assert message in str(error)
+    assert error.line == line
 
 
 def test_reports_duplicate_keys_with_their_line() -> None:

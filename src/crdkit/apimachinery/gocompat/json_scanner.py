@@ -26,6 +26,9 @@ _LITERALS: Final = {"t": ("true", True), "f": ("false", False), "n": ("null", No
 class JsonError(ValueError):
     """Raised for a document that is not valid JSON, with the message that Go gives for it."""
 
+    line = 1
+    """The line of a syntax error."""
+
 
 class NumberError(JsonError):
     """Raised for well-formed JSON that contains a number too large for a float64, such as ``1e999``.
@@ -54,7 +57,13 @@ def scan(source: str) -> tuple[Any, list[str]]:
 
     Returns the value and a message for each repeated key, such as ``duplicate field "spec.a"``.
     """
-    return _Scanner(source).scan()
+    scanner = _Scanner(source)
+    try:
+        return scanner.scan()
+    except JsonError as error:
+        if not isinstance(error, NumberError):
+            error.line = scanner.line()
+        raise
 
 
 class _Scanner:
@@ -69,10 +78,15 @@ class _Scanner:
     def scan(self) -> tuple[Any, list[str]]:
         value = self._value()
         if trailing := self._source[self._position :].lstrip(" \t\r\n"):
+            self._position = len(self._source) - len(trailing)
             raise JsonError(f"invalid character {_quote_char(trailing[0])} after top-level value")
         if self._overflow:
             raise NumberError(f"json: cannot unmarshal number {self._overflow} into Go value of type float64", value)
         return value, list(self._duplicates)
+
+    def line(self) -> int:
+        """Return the line that the scanner has reached, or at the end of the input the last line that has text."""
+        return self._source.rstrip().count("\n", 0, self._position) + 1
 
     def _value(self) -> Any:
         char = self._skip_whitespace()

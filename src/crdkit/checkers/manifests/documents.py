@@ -7,7 +7,6 @@ looked up only if a finding needs it.
 
 from __future__ import annotations
 
-import codecs
 import errno
 import json as standard_json
 import re
@@ -35,15 +34,23 @@ from crdkit.checkers.report.unchecked import Reason
 STDIN: Final = "-"
 MAX_BYTES: Final = 128 << 20
 """The size limit of a file, a download or standard input."""
-SEPARATOR = re.compile(rb"^---[ \t]*(?:#.*)?(?:\r?\n|\Z)", re.MULTILINE)
+_SPACE: Final = rb"[ \t\v\f\r]|\xc2[\x85\xa0]|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]|\xe1\x9a\x80|\xe2\x81\x9f|\xe3\x80\x80"
+"""Unicode's white space in UTF-8, apart from the line feed."""
+_LATER_SEPARATOR: Final = rb"(?<!\A---)(?:%b)*+(?:#.*+)?(?:\n|\Z)" % _SPACE
+_FIRST_SEPARATOR: Final = rb"(?!#)[ \t]*+(?:#[^\r\n]*+)?\r*+(?:\n|\Z)(?!\xef\xbb\xbf)"
+SEPARATOR: Final = re.compile(rb"^---(?:%b|%b)" % (_LATER_SEPARATOR, _FIRST_SEPARATOR), re.MULTILINE)
+"""A line between two documents. kubectl leaves a file's first line to the YAML parser, which is stricter."""
 _SECRET_KIND: Final = re.compile(rb"""kind["']?: *["']?Secret\b""")
 _QUOTED: Final = re.compile(r"'[^']{5,}'|`.*`|map\[.*")
 """Matches a value in an error about YAML, such as a password with * at its start that was taken for an alias."""
-_BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
+_BAD_SEPARATOR: Final = re.compile(rb"^---[ \t\r]*+([^#\n].*)", re.MULTILINE)
 _CONTENT: Final = re.compile(rb"^[ \t]*+[^#\s]", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
 
 _JSON_START: Final = (b"{", b"[")
+_LOOKS_LIKE_YAML: Final = re.compile(r"\{\s*+[A-Za-z#']|[A-Za-z#-]")
+_KEEP_BYTES: Final = "surrogateescape"
+_JSON_DECODER: Final = standard_json.JSONDecoder()
 
 
 class NoInput(Exception):
@@ -108,6 +115,8 @@ class Document:
     source: DocumentText
     list_path: FieldPath = ROOT
     duplicates: tuple[DuplicateKey, ...] = ()
+    json_error: DocumentError | None = None
+    """The syntax error of a file that is named ``*.json``, but is valid only as YAML."""
     origin: Origin = PLAIN
     is_stored: bool = False
     """Whether the object is an already validated CRD, in the form in which a server stores it."""
@@ -195,12 +204,17 @@ def read_yaml(text: bytes) -> ParsedYaml:
     return document.value, [(repeated.key, repeated.problem, repeated.line) for repeated in document.duplicates]
 
 
-def parse(data: bytes, file: str, line: int = 1, reader: YamlReader = read_yaml) -> list[Input]:
-    """Return the documents and parse errors in the content of a file, or in one of its `pieces`.
+def parse(data: bytes, file: str) -> list[Input]:
+    """Return the documents and parse errors in the content of a file."""
+    return parse_text(manifest_text(data), file)
 
-    ``line`` is the line of the file at which ``data`` starts. Any piece but the first is parsed as YAML.
+
+def parse_text(text: bytes, file: str, line: int = 1, reader: YamlReader = read_yaml) -> list[Input]:
+    """Return the documents and parse errors in the `manifest_text` of a file, or in one of its `pieces`.
+
+    ``line`` is the line of the file at which ``text`` starts. Any piece but the first is parsed as YAML.
     """
-    found = scan_bytes(data, file, reader) if line == 1 else _yaml_documents(data, file, line, reader)
+    found = scan_text(text, file, reader) if line == 1 else _yaml_documents(text, file, line, reader)
     return [Input(file, document) for document in found]
 
 
@@ -230,43 +244,57 @@ def parsed(inputs: Iterable[Input]) -> Iterator[Document]:
         yield document
 
 
-def to_utf8(data: bytes) -> bytes:
-    """Return a file's content as UTF-8 without a byte order mark. UTF-16 is recognized by its mark and converted."""
-    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return data.decode("utf-16", "replace").encode()
-    return data.removeprefix(codecs.BOM_UTF8)
+def manifest_text(data: bytes) -> bytes:
+    """Return the content of a manifest file as kubectl decodes it, in UTF-8."""
+    return yaml.to_utf8(data, replaces_invalid=True)
 
 
 def scan_bytes(data: bytes, file: str, reader: YamlReader = read_yaml) -> Iterator[ScanResult]:
-    """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one.
+    """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one."""
+    return scan_text(manifest_text(data), file, reader)
 
-    Malformed JSON gives a single error and no objects. But as in kubectl, if the first or the second value is not JSON,
-    the file is read as YAML from there on. That applies only if it is valid YAML, and is not named ``*.json``.
+
+def scan_text(text: bytes, file: str, reader: YamlReader = read_yaml) -> Iterator[ScanResult]:
+    """Do what `scan_bytes` does, for content that is decoded already. Malformed JSON gives one error and no objects."""
+    if not text.lstrip().startswith(_JSON_START):
+        yield from _yaml_documents(text, file, 1, reader)
+        return
+    try:
+        yield from list(_json_documents(text.decode(errors=_KEEP_BYTES), file, reader))
+    except DocumentError as error:
+        yield error
+
+
+def _json_documents(text: str, file: str, reader: YamlReader) -> Iterator[ScanResult]:
+    """Yield the objects of concatenated JSON values. Raises `DocumentError`.
+
+    As in kubectl, if the first or the second value is not JSON, the file is read as YAML from there on.
     """
-    data = to_utf8(data)
-    if data.lstrip().startswith(_JSON_START):
+    for count, (start, end, first_line) in enumerate(_split_json(text)):
+        source = DocumentText(text[start:end].encode(errors=_KEEP_BYTES), first_line)
         try:
-            yield from list(_json_documents(data, file))
-        except DocumentError as error:
-            parts = list(_split_json(data))
-            if len(parts) <= 2 and not file.endswith(".json"):
-                as_yaml = [document for part, line in parts for document in _yaml_documents(part, file, line, reader)]
-                if not any(isinstance(document, DocumentError) for document in as_yaml):
-                    yield from as_yaml
-                    return
-            yield error
-    else:
-        yield from _yaml_documents(data, file, 1, reader)
-
-
-def _json_documents(data: bytes, file: str) -> Iterator[Document]:
-    for part, first_line in _split_json(data):
-        try:
-            value, errors = json.decode_strict(part)
+            value, errors = json.decode_strict(source.data)
         except JsonError as error:
-            raise DocumentSyntaxError(f"json parse error: {error}", first_line) from error
-        source = DocumentText(part, first_line)
-        yield from _objects(file, value, source, [_json_duplicate(message, source) for message in errors])
+            failure = DocumentSyntaxError(f"json parse error: {error}", first_line + error.line - 1)
+            # kubectl looks four bytes ahead for the start of the YAML, and gives up at the end of the file.
+            is_at_end = len(text) - start < (3 if text[start - 1] == "\n" else 4)
+            if count > 1 or is_at_end or isinstance(error, json.NumberError):
+                raise failure from error
+            yield from _as_yaml(text[start:], file, first_line, reader, failure)
+            return
+        if value is not None:
+            yield from _objects(file, value, source, [_json_duplicate(message, source) for message in errors])
+
+
+def _as_yaml(text: str, file: str, line: int, reader: YamlReader, failure: DocumentError) -> list[ScanResult]:
+    """Return the documents of a text that is not JSON. Raises that ``failure`` if the text was meant to be JSON."""
+    found = list(_yaml_documents(text.encode(errors=_KEEP_BYTES), file, line, reader))
+    is_named_json = file.lower().endswith(".json")
+    if any(isinstance(item, DocumentError) for item in found) and (is_named_json or not _LOOKS_LIKE_YAML.match(text)):
+        raise failure
+    if is_named_json and found and isinstance(found[0], Document):
+        found[0].json_error = failure
+    return found
 
 
 def _json_duplicate(message: str, source: DocumentText) -> DuplicateKey:
@@ -276,23 +304,27 @@ def _json_duplicate(message: str, source: DocumentText) -> DuplicateKey:
     return DuplicateKey(str(path[-1]), str(message), source.first_line + line_of(source.node, path))
 
 
-def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
-    """Split concatenated JSON values, yielding the text of each and the number of the line on which it starts.
+def _split_json(text: str) -> Iterator[tuple[int, int, int]]:
+    """Split concatenated JSON values, yielding the start and the end of each, and the line on which it starts.
 
-    A malformed value is yielded together with all that follows it.
+    A malformed value ends where the text does.
     """
-    text = data.decode("utf-8", "replace")
-    decoder = standard_json.JSONDecoder()
     start = end = 0
     line = 1
     while match := _NON_SPACE.search(text, end):
         line += text.count("\n", start, match.start())
         start = match.start()
         try:
-            end = decoder.raw_decode(text, start)[1]
+            end = _JSON_DECODER.raw_decode(text, start)[1]
         except (ValueError, RecursionError):
             end = len(text)  # the caller's decoder reports the error
-        yield text[start:end].encode(), line
+        yield start, end, line
+
+
+def _with_line_feeds(text: bytes) -> bytes:
+    """End each line with a line feed alone, as kubectl does. The last one may belong to a block scalar."""
+    text = text.replace(b"\r\n", b"\n") if b"\r" in text else text
+    return text if text.endswith(b"\n") else text + b"\n"
 
 
 def _yaml_documents(data: bytes, file: str, line: int, reader: YamlReader) -> Iterator[ScanResult]:
@@ -302,11 +334,12 @@ def _yaml_documents(data: bytes, file: str, line: int, reader: YamlReader) -> It
             yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
             continue
         try:
-            value, repeated = reader(part)
+            value, repeated = reader(_with_line_feeds(part))
         except YamlError as error:
             # The line in the message is relative to the document, and would contradict the line in the file.
             problem = _QUOTED.sub("(hidden)", error.problem) if _SECRET_KIND.search(part) else error.problem
-            yield DocumentSyntaxError(problem, first_line + max(error.line - 1, 0))
+            message = f"{problem} ({error.advice})" if error.advice else problem
+            yield DocumentSyntaxError(message, first_line + max(error.line - 1, 0))
             continue
         if value is None:
             continue

@@ -148,12 +148,12 @@ class Tree:
 
     def content(self, path: Path) -> bytes:
         """Return the text of a file in UTF-8. Raises `NoInput` if it is unreadable."""
-        return documents.to_utf8(self.raw_content(path))
+        return documents.manifest_text(self.raw_content(path))
 
     def read(self, path: Path) -> list[Input]:
         """Return the documents and parse errors in a file. Raises `NoInput` if it is unreadable."""
         if path not in self._parsed:
-            self._parsed[path] = documents.parse(self.content(path), self.report_name(path), 1, self._read_yaml)
+            self._parsed[path] = documents.parse_text(self.content(path), self.report_name(path), 1, self._read_yaml)
         return self._parsed[path]
 
     def read_all(self, paths: Sequence[Path]) -> None:
@@ -166,7 +166,7 @@ class Tree:
         ]
         self.progress.begin("Reading", len(pieces))
         tasks = [
-            partial(documents.parse, data, self.report_name(path), line, self._read_yaml)
+            partial(documents.parse_text, data, self.report_name(path), line, self._read_yaml)
             for path, (data, line) in pieces
         ]
         for (path, _), inputs in zip(pieces, parallel.run_all(tasks, self.options.jobs, self.progress), strict=True):

@@ -84,6 +84,10 @@ def result_findings(
         # kubectl keeps the last value of a repeated key, so the server never sees the duplicate.
         for duplicate in document.duplicates:
             yield Finding(subject, duplicate.line, Severity.WARNING, "", duplicate.message)
+    if syntax := document.json_error:
+        yield Finding(
+            subject, syntax.line, Severity.WARNING, "", f"{syntax}; kubectl 1.33 and later read the file as YAML"
+        )
     for warning in result.warnings:
         if not isinstance(warning, UnknownField):
             path = warning.path if isinstance(warning, FieldWarning) else ROOT

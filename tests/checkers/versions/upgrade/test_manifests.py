@@ -190,7 +190,7 @@ def test_raises_if_a_document_cannot_be_rewritten() -> None:
         ),
         (
             b"a: 1\n---\na: [1\nb: 2\n---\nb: {\n",
-            {3: "yaml: did not find expected ',' or ']'", 6: "yaml: did not find expected node content"},
+            {4: "yaml: did not find expected ',' or ']'", 6: "yaml: did not find expected node content"},
         ),
         (
             b"a: 1\n---\napiVersion: apiextensions.k8s.io/v1beta1\nkind: [\n",

@@ -3,5 +3,6 @@
 from crdkit.apimachinery.gocompat.yaml.decoding import Document, decode, read
 from crdkit.apimachinery.gocompat.yaml.encoding import encode
 from crdkit.apimachinery.gocompat.yaml.scalars import YamlError
+from crdkit.apimachinery.gocompat.yaml.text import to_utf8
 
-__all__ = ["Document", "YamlError", "decode", "encode", "read"]
+__all__ = ["Document", "YamlError", "decode", "encode", "read", "to_utf8"]

@@ -9,6 +9,7 @@ from __future__ import annotations
 import copy
 import math
 import re
+import struct
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
@@ -17,14 +18,18 @@ import yaml as pyyaml
 from crdkit.apimachinery.gocompat import fmt, json, numeric
 from crdkit.apimachinery.gocompat.json import JsonError
 from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH
+from crdkit.apimachinery.gocompat.yaml import dialect
 from crdkit.apimachinery.gocompat.yaml.scalars import YamlError, format_non_finite, resolve, resolve_tagged
+from crdkit.apimachinery.gocompat.yaml.text import to_text
 
 _Parser: Any = getattr(pyyaml, "CSafeLoader", pyyaml.SafeLoader)
-_TOO_DEEP: Final = "yaml: exceeded max depth"
+_MERGE_TAG: Final = "tag:yaml.org,2002:merge"
+_FLOAT32_OVERFLOW: Final = 2.0**128 - 2.0**103
+_UINT64: Final = re.compile(r"[1-9][0-9]{18,19}")
 _NODE_BYTES: Final = 4
 """The approximate JSON punctuation per value."""
 _PRINTABLE_ASCII: Final = bytes(range(0x20, 0x7F))
-_ESCAPED_SURROGATE: Final = re.compile(rb"\\u[dD][89a-fA-F]")
+_ESCAPE_ONLY_IN_JSON: Final = re.compile(rb"\\(?:/|u[dD][89a-fA-F])")
 _SAFE_KEY_LENGTH: Final = 160
 _SAFE_DEPTH: Final = 900
 """Within these bounds, JSON cannot hit libyaml's limits of 1,024 bytes per escaped key and 1,000 levels."""
@@ -63,8 +68,10 @@ class Document(NamedTuple):
     @property
     def node(self) -> Any:
         """PyYAML's node tree, parsed on demand for its line numbers; None if PyYAML cannot build one."""
-        try:
+        with suppress(pyyaml.YAMLError):
             return next(pyyaml.compose_all(self.source, _Parser), None)
+        try:
+            return next(pyyaml.compose_all(dialect.Masks(self.source).source, _Parser), None)
         except pyyaml.YAMLError:  # a redefined anchor, for example
             return None
 
@@ -88,10 +95,10 @@ def decode(data: bytes) -> tuple[Any, list[str]]:
 def _differs_in_yaml(data: bytes) -> bool:
     """Return whether a YAML parser might read this JSON text differently than a JSON parser does.
 
-    That is possible if the text has bytes other than printable ASCII, a space before a colon, or an escaped UTF-16
-    surrogate.
+    That is possible if the text has bytes other than printable ASCII, a space before a colon, an escaped slash or
+    an escaped UTF-16 surrogate.
     """
-    return bool(data.translate(None, _PRINTABLE_ASCII) or b" :" in data or _ESCAPED_SURROGATE.search(data))
+    return bool(data.translate(None, _PRINTABLE_ASCII) or b" :" in data or _ESCAPE_ONLY_IN_JSON.search(data))
 
 
 def _normalize_json(container: Any, depth: int) -> bool:
@@ -118,31 +125,17 @@ def read(data: bytes, *, strict_merges: bool = True) -> Document:
     With ``strict_merges``, overriding a key that was inherited through ``<<: *anchor`` counts as a duplicate key, as
     in kube-apiserver.
     """
+    source = to_text(data)
     try:
-        source = data.decode("utf-8")
-    except UnicodeDecodeError as error:
-        problem = "invalid leading UTF-8 octet" if error.start == 0 else "control characters are not allowed"
-        raise YamlError(f"yaml: {problem}") from error
-    try:
-        return _Decoder(source, strict_merges=strict_merges).document()
+        if not dialect.may_pass_wrongly(source):
+            try:
+                return _Decoder(source, None, strict_merges=strict_merges).document()
+            except pyyaml.YAMLError as error:
+                if not dialect.may_fail_wrongly(error):
+                    raise
+        return _Decoder(source, dialect.Masks(source), strict_merges=strict_merges).document()
     except pyyaml.YAMLError as error:
-        raise _syntax_error(error) from error
-
-
-def _syntax_error(error: pyyaml.YAMLError) -> YamlError:
-    """Reword a PyYAML syntax error as Go reports it: ``yaml: line 3: ...``.
-
-    Go's off-by-one is kept: on the third line, a bad token is reported as ``line 3`` but a grammar error as ``line
-    2``. An error on the first line has no line number.
-    """
-    problem = getattr(error, "problem", None) or getattr(error, "reason", None) or str(error)
-    if problem == "exceeded maximum nesting depth":
-        return YamlError(_TOO_DEEP)
-    marks = (getattr(error, "context_mark", None), getattr(error, "problem_mark", None))
-    line = next((mark.line for mark in marks if mark is not None and mark.line), 0)
-    if line and isinstance(error, pyyaml.scanner.ScannerError):
-        line += 1
-    return YamlError(f"yaml: {problem}", line)
+        raise dialect.syntax_error(error, source) from error
 
 
 class _Anchor(NamedTuple):
@@ -160,37 +153,40 @@ class _Anchor(NamedTuple):
 class _Decoder:
     """Turns the YAML parser's event stream into JSON values, rejecting excessive nesting and alias expansion."""
 
-    def __init__(self, source: str, *, strict_merges: bool) -> None:
+    def __init__(self, source: str, masks: dialect.Masks | None, *, strict_merges: bool) -> None:
         self._strict_merges = strict_merges
         self._source = source
-        self._next = _Parser(source).get_event
+        self._events = masks.unmasking(_Parser(masks.source).get_event) if masks else _Parser(source).get_event
+        self._next = self._events
+        self._has_question_mark = "?" in source
         self._duplicates: list[RepeatedKey] = []
         self._anchors: dict[str, _Anchor | None] = {}
         self._nodes = self._aliased_nodes = self._size = self._deepest = 0
-        self._error = ""
+        self._error: YamlError | None = None
         # Go counts only nodes, which lets aliases of one long string fill the memory.
         self._alias_bytes_left = min(max(128 << 10, 16 * len(source)), 3 << 20)
 
     def document(self) -> Document:
         self._next()  # the start of the stream
         value = None
-        if isinstance(self._next(), pyyaml.DocumentStartEvent):
+        if isinstance(start := self._next(), pyyaml.DocumentStartEvent):
+            dialect.check_version(start)
             value = self._value(self._next(), 0)
             self._next()  # the end of the document, or a syntax error
         if self._error:
-            raise YamlError(self._error)
+            raise self._error
         return Document(value, self._duplicates, self._source)
 
-    def _defer_error(self, message: str) -> None:
+    def _defer_error(self, message: str, event: Any) -> None:
         """Save an error to raise at the end of the document, so that a later syntax error wins, as in Go."""
-        self._error = self._error or message
+        self._error = self._error or YamlError(message, _line(event))
 
     def _value(self, event: Any, depth: int) -> Any:
         value = self._node(event, depth)
         if type(value) is not float:
             return value
         if not math.isfinite(value):
-            self._defer_error(f"json: unsupported value: {fmt.format_float(value)}")
+            self._defer_error(f"json: unsupported value: {fmt.format_float(value)}", event)
         return _json_number(value)
 
     def _node(self, event: Any, depth: int) -> Any:
@@ -201,7 +197,7 @@ class _Decoder:
                 return text if event.style else resolve(text)
             return self._content(event, depth)
         if isinstance(event, pyyaml.AliasEvent):
-            return self._alias(event.anchor, depth)
+            return self._alias(event, depth)
         nodes, size, deepest = self._nodes, self._size, self._deepest
         self._anchors[event.anchor], self._deepest = None, depth
         value = self._content(event, depth)
@@ -210,12 +206,13 @@ class _Decoder:
         self._reach(deepest)
         return value
 
-    def _alias(self, name: str, depth: int) -> Any:
+    def _alias(self, event: Any, depth: int) -> Any:
+        name = event.anchor
         if name not in self._anchors:
-            raise YamlError(f"yaml: unknown anchor '{name}' referenced")
+            raise YamlError(f"yaml: unknown anchor '{name}' referenced", _line(event))
         anchor = self._anchors[name]
         if anchor is None:
-            raise YamlError(f"yaml: anchor '{name}' value contains itself")
+            raise YamlError(f"yaml: anchor '{name}' value contains itself", _line(event))
         self._reach(depth + anchor.height)
         self._nodes += 1 + anchor.nodes
         self._aliased_nodes += anchor.nodes
@@ -227,36 +224,50 @@ class _Decoder:
 
     def _reach(self, depth: int) -> None:
         if depth > MAX_DEPTH:
-            raise YamlError(_TOO_DEEP)
+            raise YamlError(dialect.TOO_DEEP)
         self._deepest = max(self._deepest, depth)
 
     def _content(self, event: Any, depth: int) -> Any:
         self._nodes += 1
-        if isinstance(event, pyyaml.ScalarEvent):
+        if type(event) is pyyaml.ScalarEvent:
             self._size += len(event.value)
             if event.tag:
-                return resolve_tagged(event.value, event.tag)
+                return self._tagged(event)
             return event.value if event.style else resolve(event.value)
-        self._reach(depth + 1)
-        if isinstance(event, pyyaml.MappingStartEvent):
-            return self._mapping(depth + 1)
+        if depth >= self._deepest:
+            self._reach(depth + 1)
+        outer = self._next
+        if event.flow_style and self._has_question_mark:
+            self._next = dialect.in_flow(self._events, event)
+        value = self._mapping(depth + 1) if type(event) is pyyaml.MappingStartEvent else self._sequence(depth + 1)
+        self._next = outer
+        return value
+
+    def _tagged(self, event: Any) -> Any:
+        try:
+            return resolve_tagged(event.value, event.tag)
+        except YamlError as error:
+            self._defer_error(error.problem, event)
+            return ""
+
+    def _sequence(self, depth: int) -> list[Any]:
         items = []
-        while not isinstance(item := self._next(), pyyaml.SequenceEndEvent):
-            items.append(self._value(item, depth + 1))
+        while type(item := self._next()) is not pyyaml.SequenceEndEvent:
+            items.append(self._value(item, depth))
         return items
 
     def _mapping(self, depth: int) -> dict[str, Any]:
         fields: dict[str, Any] = {}
         overridable: set[str] = set()
-        while not isinstance(key_event := self._next(), pyyaml.MappingEndEvent):
+        while type(key_event := self._next()) is not pyyaml.MappingEndEvent:
             key = self._node(key_event, depth)
             value = self._value(value_event := self._next(), depth)
             if type(key) is str and key != "<<" and key not in fields:
                 fields[key] = value
                 continue
-            is_merge = key == "<<" and isinstance(key_event, pyyaml.ScalarEvent) and not key_event.style
-            for raw_key, child in self._merged_fields(value) if is_merge else ((key, value),):
-                name = raw_key if type(raw_key) is str else self._key_string(raw_key, child)
+            is_merge = key == "<<" and _is_merge_key(key_event)
+            for raw_key, child in self._merged_fields(value, value_event) if is_merge else ((key, value),):
+                name = raw_key if type(raw_key) is str else self._key_string(raw_key, child, key_event)
                 if is_merge and not self._strict_merges:
                     overridable.add(name)
                 elif name in overridable:
@@ -266,27 +277,50 @@ class _Decoder:
                 fields[name] = child
         return fields
 
-    def _merged_fields(self, value: Any) -> list[tuple[str, Any]]:
+    def _merged_fields(self, value: Any, event: Any) -> list[tuple[str, Any]]:
         """Return the key-value pairs that a YAML merge key (``<<``) inherits from a map or a list of maps.
 
         The first map's pairs come last, so that they take precedence when the caller assigns them in order.
         """
-        maps = value if type(value) is list else [value]
+        maps = value if type(event) is pyyaml.SequenceStartEvent else [value]  # An alias of a list is not merged.
         if all(type(item) is dict for item in maps):
             return [field for item in reversed(maps) for field in item.items()]
-        self._defer_error("yaml: map merge requires map or sequence of maps as the value")
+        self._defer_error("yaml: map merge requires map or sequence of maps as the value", event)
         return []
 
-    def _key_string(self, key: Any, value: Any) -> str:
-        if isinstance(key, int | float):
-            return fmt.format_value(key) if math.isfinite(key) else format_non_finite(key)
-        if not self._error:
-            self._error = (
-                f"unsupported map key of type: %!s(<nil>), key: <nil>, value: {_go_syntax(value)}"
-                if key is None
-                else f"yaml: invalid map key: {_go_syntax(key)}"
-            )
+    def _key_string(self, key: Any, value: Any, event: Any) -> str:
+        is_unsigned = type(key) is float and 2**63 <= key < 2**64 and _UINT64.fullmatch(getattr(event, "value", ""))
+        if isinstance(key, int | float) and not is_unsigned:
+            return _float_key(key) if type(key) is float else fmt.format_value(key)
+        if self._error:
+            return ""
+        if key is None or is_unsigned:
+            kind, shown = ("uint64", f"{int(event.value):#x}") if is_unsigned else ("%!s(<nil>)", "<nil>")
+            self._defer_error(f"unsupported map key of type: {kind}, key: {shown}, value: {_go_syntax(value)}", event)
+        else:
+            self._defer_error(f"yaml: invalid map key: {_go_syntax(key)}", event)
         return ""
+
+
+def _line(event: Any) -> int:
+    return int(event.start_mark.line) + 1
+
+
+def _is_merge_key(event: Any) -> bool:
+    """Return whether the event of a key ``<<`` merges maps, which it does not if it is quoted or tagged as a string."""
+    return type(event) is pyyaml.ScalarEvent and (event.implicit[0] or event.tag == _MERGE_TAG)
+
+
+def _float_key(key: float) -> str:
+    """Return the name of a key that is a float. It has the precision of a float32, so 3.14159265 gives 3.1415927."""
+    if not abs(key) < _FLOAT32_OVERFLOW:
+        return format_non_finite(key)
+    packed = struct.pack("f", key)
+    (single,) = struct.unpack("f", packed)
+    rounded = (float(f"{single:.{digits}e}") for digits in range(9))
+    return fmt.format_float(
+        next(number for number in rounded if abs(number) < _FLOAT32_OVERFLOW and struct.pack("f", number) == packed)
+    )
 
 
 def _go_syntax(value: Any) -> str:

@@ -25,6 +25,7 @@ _FLOAT: Final = re.compile(r"[-+]?(?:\.[0-9]++|[0-9]++(?:\.[0-9]*+)?)(?:[eE][-+]
 _INTEGER: Final = re.compile(
     r"(?i)[-+]?(?:(?P<octal>0[0-7]*+)|(?P<decimal>[1-9][0-9]*+)|0b[01]++|0o[0-7]++|0x[0-9a-f]++)"
 )
+_DIGIT_SEPARATOR: Final = re.compile(r"(?<=[0-9])_(?=[0-9])")
 is_timestamp: Final = re.compile(
     r"\d{4}-\d{1,2}-\d{1,2}(?:[Tt ]\d{1,2}:\d{1,2}:\d{1,2}(?:\.\d*)?(?:Z|[-+]\d\d:\d\d)?)?"
 ).fullmatch
@@ -33,13 +34,16 @@ is_timestamp: Final = re.compile(
 class YamlError(ValueError):
     """Raised for a document that is not YAML or cannot be represented as JSON, with Go's message.
 
-    ``line`` is the line of a syntax error, or 0 if Go names none. ``problem`` is the message without that line.
+    ``line`` is the 1-based line of the cause, or 0 if it is unknown. Go's message may name another line or none, and
+    ``problem`` is the message without one. ``advice`` is for the cases in which that message hides the cause.
     """
 
-    def __init__(self, problem: str, line: int = 0) -> None:
-        super().__init__(problem.replace("yaml: ", f"yaml: line {line}: ", 1) if line else problem)
+    def __init__(self, problem: str, line: int = 0, *, line_in_message: int = 0) -> None:
+        place = f"line {line_in_message}: " if line_in_message else ""
+        super().__init__(problem.replace("yaml: ", f"yaml: {place}", 1))
         self.problem = problem
         self.line = line
+        self.advice = ""
 
 
 def resolve(scalar: str) -> Any:
@@ -48,7 +52,7 @@ def resolve(scalar: str) -> Any:
         return _KEYWORDS[scalar]
     if scalar[0] not in "+-.0123456789":
         return scalar
-    digits = scalar.replace("_", "")
+    digits = _DIGIT_SEPARATOR.sub("", scalar) if scalar[0] == "." else scalar.replace("_", "")
     if match := _INTEGER.fullmatch(digits):
         number = numeric.parse_decimal(digits) if match["decimal"] else int(digits, 8 if match["octal"] else 0)
         if -(2**63) <= number < 2**64:

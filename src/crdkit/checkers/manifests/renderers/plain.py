@@ -151,7 +151,7 @@ def _contains_object(tree: Tree, path: Path) -> bool:
     if not (_TYPE_FIELD.search(content) and _SECOND_FIELD.search(content)):
         return False
     # Unlike `Tree.read`, this stops at the first object and keeps no document in memory.
-    return any(map(_may_be_object, documents.scan_bytes(content, str(path)))) or _has_object_list(content)
+    return any(map(_may_be_object, documents.scan_text(content, str(path)))) or _has_object_list(content)
 
 
 def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:

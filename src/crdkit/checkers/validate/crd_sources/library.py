@@ -167,7 +167,7 @@ def _is_usable(items: Sequence[Input], kind: GroupKind, versions: Collection[str
 
 
 def _parse(part: _Part) -> list[Input]:
-    return list(crossplane.with_derived_crds(documents.parse(part.text, part.file, part.line)))
+    return list(crossplane.with_derived_crds(documents.parse_text(part.text, part.file, part.line)))
 
 
 def _collect(location: str, options: ReadOptions) -> list[_Collection]:
@@ -186,7 +186,7 @@ def _collect(location: str, options: ReadOptions) -> list[_Collection]:
     contents = []
     if not is_revision:
         for name, data in sources.fetch(location):
-            text = documents.to_utf8(data)
+            text = documents.manifest_text(data)
             if any(marker in text for marker in _MARKERS):
                 contents.append((name, text))
     if not (contents or inputs or location.startswith(sources.CLUSTER)):

@@ -61,13 +61,13 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
 
     With ``prune``, the new CRDs drop unknown fields even if the old ones preserved them.
     """
-    data = documents.to_utf8(data)
+    data = yaml.to_utf8(data)  # The file may be written back, so no byte is replaced.
     parts = []
     rewritten: list[Rewritten] = []
     malformed = []
     separators = [*documents.SEPARATOR.findall(data), b""]
     for (document, line), separator in zip(documents.split(data), separators, strict=True):
-        errors = [error for error in documents.scan_bytes(document, "") if isinstance(error, DocumentSyntaxError)]
+        errors = [error for error in documents.scan_text(document, "") if isinstance(error, DocumentSyntaxError)]
         malformed += [DocumentSyntaxError(str(error), line + error.line - 1) for error in errors]
         upgraded = document if errors else _upgrade_document(document, line, rewritten, kube=kube, prune=prune)
         parts.append(upgraded + separator)
