@@ -403,3 +403,15 @@ def test_optional_fields_of_loop_variables(expression: str, *, is_reported: bool
     crd = field(type="array", maxItems=9, items=items, **{"x-kubernetes-validations": [{"rule": expression}]})
     expected = ["the rule reads the optional .spec.a[*].name without has()"] if is_reported else []
     assert [message for _, message in violations("rule-reads-optional-field", crd)] == expected
+
+
+@pytest.mark.parametrize(
+    ("pattern", "is_reported"),
+    [(r"(^\*$)|(^(http(s)?):\/\/[a-z\-]+$)", False), ("(?:^a$|^b$)", False), (r"(^a|\.b$)", True), (r"\d+", True)],
+)
+def test_anchors_may_be_inside_groups(pattern: str, is_reported: bool) -> None:
+    crd = make_crd(
+        version("v1", schema({"type": "object", "properties": {"a": {"type": "string", "pattern": pattern}}}))
+    )
+    found = [message for _, message in violations("pattern-unanchored", crd)]
+    assert [f"'{pattern}'" in message for message in found] == [True] * is_reported

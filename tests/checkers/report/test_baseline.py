@@ -37,6 +37,7 @@ BROKEN = Finding(
         (replace(ERROR, message="ports[0] is wrong"), {"message": "ports[1] is wrong"}, True),
         (replace(ERROR, message="Invalid value: [1]"), {"message": "Invalid value: [2]"}, False),
         (CHANGE, {"message": 'pattern "^a[12]$" added'}, False),
+        (replace(CHANGE, message=r"'^\\d|a$' is wrong"), {"message": r"'^\d|a$' is wrong"}, True),
         (REPEATED, {"message": "also defined at /repo/b.yaml:2; the last definition is used"}, True),
         (BROKEN, {"subject": Subject(str(Path("k/a.yaml").absolute()), 0)}, True),
         (

@@ -17,6 +17,7 @@ from crdkit.checkers.samples.nodes import Node
 
 _START_ANCHORS: Final = ("^", r"\A", "(?i)^", "(?s)^")
 _END_ANCHORS: Final = ("$", r"\z")
+_GROUP: Final = re.compile(r"\((?:\?[a-zA-Z-]*:)?(.*)\)", re.DOTALL)
 _ANCHORED_START: Final = re.compile(r"(?:\(\?[a-zA-Z-]*[:)]|\()*(?:\^|\\A|\.[*+])")
 _ANCHORED_END: Final = re.compile(r"(?<!\\)(?:\$|\\z|\.[*+])\)*\Z")
 """Unlike the plain anchors, these two also match inside groups, and take ``.*`` for an anchor."""
@@ -45,7 +46,19 @@ def pattern_alternation(node: Node) -> Iterator[Violation]:
     """Report patterns like ``^on|off$``, which look anchored but have an alternative that lacks ``^`` or ``$``."""
     pattern = effective(node, "pattern")
     if pattern and _is_anchored(pattern) and not all(map(_is_anchored, split_alternatives(pattern))):
-        yield Violation(schema_path(node) / "pattern", f"an alternative in {pattern!r} is not anchored")
+        yield Violation(schema_path(node) / "pattern", f"an alternative in {_shown(pattern)} is not anchored")
+
+
+def _shown(source: str) -> str:
+    """Quote a pattern or a rule on one line, with its backslashes as they were written."""
+    return repr(source).replace("\\\\", "\\")
+
+
+def _branches(pattern: str) -> Iterator[str]:
+    """Yield the alternatives of a pattern. One that is a group gives the alternatives inside it."""
+    for alternative in split_alternatives(pattern):
+        group = _GROUP.fullmatch(alternative)
+        yield from split_alternatives(group[1]) if group else [alternative]
 
 
 def _is_anchored(pattern: str) -> bool:
@@ -156,7 +169,7 @@ def rule_without_message(node: Node) -> Iterator[Violation]:
         if not cel_rule.get("message") and not cel_rule.get("messageExpression"):
             yield Violation(
                 (schema_path(node) / "x-kubernetes-validations").index(index),
-                f"the rule {cel_rule.get('rule')!r} has no message",
+                f"the rule {_shown(cel_rule.get('rule'))} has no message",
             )
 
 
@@ -310,5 +323,9 @@ def required_but_undefined(node: Node) -> Iterator[Violation]:
 def pattern_unanchored(node: Node) -> Iterator[Violation]:
     """Report patterns that lack ``^`` or ``$``, and so accept any string that merely contains a match."""
     pattern = effective(node, "pattern")
-    if pattern and not (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
-        yield Violation(schema_path(node) / "pattern", f"the pattern {pattern!r} of {label(node)} is not anchored")
+    if not pattern or (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
+        return
+    if not all(map(_is_anchored, _branches(pattern))):
+        yield Violation(
+            schema_path(node) / "pattern", f"the pattern {_shown(pattern)} of {label(node)} is not anchored"
+        )

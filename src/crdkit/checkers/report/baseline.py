@@ -22,6 +22,7 @@ _INDEX: Final = re.compile(r"(?<=[\w\]])\[[0-9]+\]")
 _RENDERED_FROM: Final = re.compile(r" \(rendered from .*")
 _OTHER_PLACE: Final = re.compile(r"^(also defined) at [^;]*+")
 _POSITION: Final = re.compile(r":[0-9]++|\bline [0-9]++")
+_BACKSLASHES: Final = re.compile(r"\\{2,}")
 _KEYS: Final = ("object", "severity", "rule", "field", "message")
 
 
@@ -133,5 +134,7 @@ def _identity(entry: JsonObject) -> BaselineEntry:
     # The API server's errors, and findings in a list, can repeat a path. Other brackets may belong to a quoted schema.
     if not rule or _INDEX.search(field):
         message = _INDEX.sub("[]", message)
+    if rule:  # A baseline may quote a pattern with its backslashes doubled.
+        message = _BACKSLASHES.sub(r"\\", message)
     subject = entry.get("object") or entry["file"]
     return BaselineEntry(subject, entry.get("severity", ""), rule, _INDEX.sub("[]", field), message)
