@@ -186,12 +186,13 @@ def test_long_lists_are_abbreviated() -> None:
     assert [formats.abbreviate(list(it)) for it in ("abc", "abcd")] == ["a, b, c", "a, b, c and 1 more"]
 
 
-@pytest.mark.parametrize(("file", "uri"), [("https://a/b?c", "https://a/b?c"), ("/a b", "file:///a%20b")])
+@pytest.mark.parametrize(("file", "uri"), [("https://a:1/b?c", "a%3A1/b%3Fc"), ("/a b", "file:///a%20b")])
 def test_sarif_describes_the_rule_and_locates_the_file(file: str, uri: str) -> None:
     finding = Finding(Subject(file, 0, "Pod a"), 1, Severity.NOTE, "", "odd", "a", "because", "do that")
     (run,) = json.loads(formats.render(Report([finding]), Output.SARIF))["runs"]
     texts = {"shortDescription": "a", "fullDescription": "because", "help": "do that"}
     assert run["tool"]["driver"]["rules"] == [{"id": "a"} | {key: {"text": text} for key, text in texts.items()}]
     (result,) = run["results"]
-    assert (result["ruleId"], result["message"]) == ("a", {"text": "Pod a: odd [a]"})
+    url = f"{file}: " if file.startswith("https") else ""
+    assert (result["ruleId"], result["message"]) == ("a", {"text": f"{url}Pod a: odd [a]"})
     assert result["locations"][0]["physicalLocation"]["artifactLocation"] == {"uri": uri}

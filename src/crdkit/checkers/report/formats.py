@@ -25,6 +25,7 @@ _MAX_MARKDOWN_BYTES: Final = 60_000
 """A comment on GitHub can have 65,536 characters. The rest is left for the text that a job adds."""
 WHOLE_IN_JSON: Final = ("file", "object", "field", "message", "covers", "example", "oldObject")
 """The keys whose values ``-o json`` never shortens: those that a baseline compares, and objects to apply."""
+_URL_SCHEMES: Final = ("https://", "http://")
 _DEFAULT_SARIF_RULE: Final = "validation"
 
 
@@ -318,6 +319,8 @@ def _sarif_rule(finding: Finding) -> JsonObject:
 def _sarif_result(finding: Finding) -> JsonObject:
     location = {"artifactLocation": {"uri": _uri(finding.file)}, "region": {"startLine": finding.line}}
     title = ": ".join(filter(None, (finding.subject.name, finding.text)))
+    if finding.file.startswith(_URL_SCHEMES):
+        title = f"{finding.file}: {title}"
     return {
         "ruleId": finding.rule or _DEFAULT_SARIF_RULE,
         "level": finding.severity.value,
@@ -327,8 +330,9 @@ def _sarif_result(finding: Finding) -> JsonObject:
 
 
 def _uri(file: str) -> str:
-    if file.startswith(("https://", "http://")):
-        return file
+    """Return the URI of a file. A URL gives a relative path, since GitHub rejects an upload with any other scheme."""
+    if file.startswith(_URL_SCHEMES):
+        return quote(os.fsencode(file.partition("://")[2].lstrip("/")))
     path = Path(file)
     return path.as_uri() if path.is_absolute() else quote(os.fsencode(path.as_posix()))
 
