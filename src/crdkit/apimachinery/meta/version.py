@@ -42,6 +42,11 @@ class KubeVersion(NamedTuple):
         """The version as a server reports it and as charts see it, such as ``v1.34.3``."""
         return f"v{self.release}"
 
+    @property
+    def is_in_place_of_older(self) -> bool:
+        """Whether the release that was asked for is older than any that crdkit supports."""
+        return bool(self.in_place_of) and tuple(map(int, self.in_place_of.split("."))) < SUPPORTED[0][:2]
+
     def has(self, feature: Feature) -> bool:
         """Return whether this release, with its feature gates, has the feature."""
         by_default = feature.is_default_in(self[:3])
@@ -77,8 +82,10 @@ class KubeVersion(NamedTuple):
         if nearest[: len(wanted)] == wanted:
             return nearest
         in_place_of = ".".join(map(str, wanted))
-        warn(f"crdkit does not know Kubernetes {in_place_of}, and emulates {nearest.release} instead")
-        return nearest._replace(in_place_of=in_place_of)
+        result = nearest._replace(in_place_of=in_place_of)
+        oldest = f"; the oldest supported version is {nearest}" if result.is_in_place_of_older else ""
+        warn(f"crdkit does not know Kubernetes {in_place_of}, and emulates {nearest.release} instead{oldest}")
+        return result
 
 
 def _nearest(wanted: tuple[int, ...]) -> KubeVersion:

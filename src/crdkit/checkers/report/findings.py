@@ -170,7 +170,8 @@ class Report:
 
     def add_release(self, kube: KubeVersion) -> None:
         """Record the release that was emulated. If it is in place of an unknown one, that one was not checked."""
-        cause = Unchecked(Reason.UNKNOWN_RELEASE, f"{kube.in_place_of}, emulated as {kube.release}")
+        reason = Reason.OLD_RELEASE if kube.is_in_place_of_older else Reason.UNKNOWN_RELEASE
+        cause = Unchecked(reason, f"{kube.in_place_of}, emulated as {kube.release}")
         if kube.in_place_of and cause not in self.unknown_releases:
             self.unknown_releases.append(cause)
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import enum
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.version import SUPPORTED
+
 
 class Reason(enum.Enum):
     """Why a file or an object was not checked, or only in part. There is one reason for each thing to do about it.
@@ -39,6 +41,7 @@ class Reason(enum.Enum):
     NEEDS_CLUSTER = "known only in the cluster", "try it on a cluster"
     UNSUPPORTED = "not supported", "check it with its own tool"
     UNKNOWN_RELEASE = "unknown Kubernetes release", "upgrade crdkit, or choose a release that it knows"
+    OLD_RELEASE = "unknown Kubernetes release", f"the oldest supported version is {SUPPORTED[0]}"
     INCONCLUSIVE = "inconclusive", "allow more time"
     NOT_EXERCISED = "field not exercised", "add an object that sets it"
     NOT_EXPLORED = "not explored", "change the scenario"
