@@ -24,13 +24,14 @@ from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import deep_copy, is_empty, items_at, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
+from crdkit.apimachinery.scheme.protobuf import envelope
 from crdkit.apiserver.auth.user import AUTHENTICATED, MASTERS, User
 from crdkit.apiserver.controllers.client import Client, ignore_concurrent_changes
 from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.managedfields import last_applied
-from crdkit.apiserver.registry import metadata
+from crdkit.apiserver.registry import limits, metadata
 from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
 from crdkit.apiserver.registry.request import Query, Request, Response
@@ -186,16 +187,19 @@ class TargetCluster:
         await self.ensure_namespace(request.namespace)
         try:
             response = await self._registry.handle(request)
+            assert isinstance(response, Response)
+            body = response.body if isinstance(response.body, bytes) else response.body.joined()
+            if dry_run:
+                _check_size(resource, _storage_key(resource, manifest), body, entry)
         except StatusError as error:
             if error.code == 409 and retries and self._stored(resource, manifest) != entry:
                 return await self.apply(resource, manifest, deployer, dry_run=dry_run, retries=retries - 1)
             errors = status_errors(error)
             unknown_paths = unknown_field_paths(request.warnings)
             return ValidationResult(error.code, None, errors, request.warnings, unknown_paths, str(error))
-        assert isinstance(response, Response)
         if not dry_run:
             self._last_applied[_storage_key(resource, manifest)] = manifest
-        obj = json.decode(response.body if isinstance(response.body, bytes) else response.body.joined())
+        obj = json.decode(body)
         if self.uses_conversion_webhook(resource) and resource.info.api_version != resource.info.stored_api_version:
             obj = _decoded(resource, manifest)  # Without the webhook, the storage version has pruned the response.
         obj = without_metadata(obj, *_GENERATED)
@@ -345,6 +349,16 @@ def validates_spec(resource: Resource) -> bool:
 def _storage_key(resource: Resource, manifest: JsonObject) -> str:
     key = object_key(manifest, namespaced=resource.info.namespaced)
     return resource.info.key(key.namespace, key.name)
+
+
+def _check_size(resource: Resource, key: str, body: bytes, entry: Entry | None) -> None:
+    """Raise the `StatusError` that storing the response to a dry run would give. A dry run does not reach etcd."""
+    if len(body) <= limits.MAX_ETCD_REQUEST_BYTES or not resource.info.prefix:
+        return
+    obj = json.decode(body)
+    if resource.info.typed and not is_crd(obj):  # A cluster stores these kinds as protobuf, which is smaller.
+        body = envelope.encode(obj, resource.info.kube)
+    limits.check_size(key, body, entry.revision if entry else 0)
 
 
 def _decoded(resource: Resource, manifest: JsonObject) -> JsonObject:
