@@ -29,7 +29,7 @@ from crdkit.checkers.manifests.origin import Origin
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.build import Build, Output, at_first_line, failed_build
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES
-from crdkit.checkers.manifests.renderers.kustomize import helm_charts
+from crdkit.checkers.manifests.renderers.kustomize import helm_charts, templated
 from crdkit.checkers.manifests.renderers.kustomize.sources import KustomizationInputs
 from crdkit.checkers.manifests.renderers.kustomize.workspace import ENABLE_HELM, ROOT, Layout
 from crdkit.checkers.manifests.renderers.programs import Workspace, WorkspacePath
@@ -125,6 +125,12 @@ class KustomizeRun:
         """Return the objects, each with the file that it was taken from. Raises `DocumentError` or `NotChecked`."""
         if self._sources.outside and not any(flag.endswith(_LOAD_RESTRICTIONS_NONE) for flag in self._flags):
             raise DocumentError(f"{self._sources.outside[0]}{_OPTIONS_ADVICE}", 1)
+        output = self._output()
+        if self._tree.options.is_validation:
+            templated.check(self._tree, self._sources, output.objects)
+        return output
+
+    def _output(self) -> Output:
         known_apis, possible_apis = self._layout.apis()
         try:
             return Output(self._objects(known_apis))
