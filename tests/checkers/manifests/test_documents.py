@@ -165,6 +165,9 @@ def test_reads_text_as_kubectl_does(data: bytes, value: str) -> None:
     ("data", "message", "line"),
     [
         (b"\xef\xbb\xbfa: 1\nb: caf\xe9 au lait\n", "invalid trailing UTF-8 octet", 2),
+        (b"a:\n\tb: 1\n", "indent with spaces, not tabs", 2),
+        (b"```yaml\na: 1\n```\n", "an unquoted value cannot start with `", 1),
+        ("a:\u00a0b\nc: 1\n".encode(), "a colon is followed by a no-break space", 2),
         (b"---# start\na: 1\n", "mapping values are not allowed in this context", 2),
         (b"a: 1\n\xef\xbb\xbf---\nb: 2\n", "a byte order mark inside a file is read as text", 2),
         (b"a: 1\n---\nb: 1\nc: [d?e]\n", "quote a value that has a '?'", 4),

@@ -321,7 +321,7 @@ def _split_json(text: str) -> Iterator[tuple[int, int, int]]:
         yield start, end, line
 
 
-def _with_line_feeds(text: bytes) -> bytes:
+def with_line_feeds(text: bytes) -> bytes:
     """End each line with a line feed alone, as kubectl does. The last one may belong to a block scalar."""
     text = text.replace(b"\r\n", b"\n") if b"\r" in text else text
     return text if text.endswith(b"\n") else text + b"\n"
@@ -334,11 +334,11 @@ def _yaml_documents(data: bytes, file: str, line: int, reader: YamlReader) -> It
             yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
             continue
         try:
-            value, repeated = reader(_with_line_feeds(part))
+            value, repeated = reader(with_line_feeds(part))
         except YamlError as error:
             # The line in the message is relative to the document, and would contradict the line in the file.
             problem = _QUOTED.sub("(hidden)", error.problem) if _SECRET_KIND.search(part) else error.problem
-            message = f"{problem} ({error.advice})" if error.advice else problem
+            message = error.explanation.replace(error.problem, problem)
             yield DocumentSyntaxError(message, first_line + max(error.line - 1, 0))
             continue
         if value is None:

@@ -10,6 +10,7 @@ from typing import Any, Final
 
 import yaml
 
+from crdkit.apimachinery.gocompat.yaml import dialect
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.manifests import documents, files
@@ -70,6 +71,11 @@ class ReadOptions:
     """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
     installed_crds: tuple[documents.Document, ...] | None = field(default=None, compare=False)
     """The CRDs that the cluster has before a chart is installed or upgraded, if they are known."""
+    served_apis: frozenset[str] | None = None
+    """The APIs in a cluster's discovery, as ``group/version`` and ``group/version/Kind``. Charts see them.
+
+    If this is None, charts see the APIs that ``kube`` serves, and those of the known CRDs.
+    """
     is_base: bool = False
     """Whether the input is the old side of a comparison, which may lack the paths and files that the change adds."""
     tolerates_failed_builds: bool = False
@@ -130,9 +136,13 @@ def read_config(path: Path) -> dict[str, Any]:
     """
     try:
         files.Checkout.around(path).check(path)
+        text = documents.manifest_text(documents.read_bytes(str(path)))
         # BaseLoader leaves scalars as strings, so that version 1.40 does not become 1.4.
-        config = yaml.load(documents.read_bytes(str(path)), yaml.BaseLoader) or {}  # noqa: S506
-    except (OSError, OverflowError, RecursionError, yaml.YAMLError, documents.NoInput) as error:
+        config = yaml.load(text, yaml.BaseLoader) or {}  # noqa: S506
+    except yaml.YAMLError as error:
+        failure = dialect.syntax_error(error, text.decode(errors="replace"))
+        raise ValueError(f"line {failure.line}: {failure.explanation}") from error
+    except (OSError, OverflowError, RecursionError, documents.NoInput) as error:
         raise ValueError(str(error)) from error
     if not isinstance(config, dict):
         raise ValueError("expected a mapping of options and command names")  # noqa: TRY004 (a fault of the file)

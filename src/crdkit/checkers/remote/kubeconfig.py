@@ -165,7 +165,7 @@ def _parse(path: Path) -> JsonObject:
     try:
         config = yaml.decode(read_file(path))[0] or {}
     except YamlError as error:
-        raise ConfigError(f"cannot read {path}: {error}") from error
+        raise ConfigError(f"cannot read {path}:{error.line or 1}: {error.explanation}") from error
     if not isinstance(config, dict):
         raise ConfigError(f"{path} is not a kubeconfig")
     return config

@@ -137,9 +137,21 @@ def syntax_error(error: pyyaml.YAMLError, source: str) -> YamlError:
     last_line = source.rstrip().count("\n") + 1
     if error.context_mark and (error.problem in _NOT_ENDED or result.line > last_line):
         result.line = min(error.context_mark.line + 1, last_line)
-    if "\ufeff" in source:
-        result.advice = "a byte order mark inside a file is read as text"
+    result.advice = _advice(source, error.problem, error.problem_mark)
     return result
+
+
+def _advice(source: str, problem: str, mark: Any) -> str:
+    """Name the character that has probably caused a problem, which is often invisible, or else return ""."""
+    *before, line = source.split("\n", mark.line + 1)[: mark.line + 1]
+    character = line[mark.column : mark.column + 1]
+    if problem.endswith("cannot start any token") and character in ("\t", "@", "`", "%"):
+        return (
+            "indent with spaces, not tabs" if character == "\t" else f"an unquoted value cannot start with {character}"
+        )
+    if ":\u00a0" in "".join([*before[-1:], line]):
+        return "a colon is followed by a no-break space"
+    return "a byte order mark inside a file is read as text" if "\ufeff" in source else ""
 
 
 def _error(problem: str, index: int, *, is_in_token: bool) -> YamlError:

@@ -45,6 +45,11 @@ class YamlError(ValueError):
         self.line = line
         self.advice = ""
 
+    @property
+    def explanation(self) -> str:
+        """The problem with its advice, for a person who is also given the ``line``."""
+        return f"{self.problem} ({self.advice})" if self.advice else self.problem
+
 
 def resolve(scalar: str) -> Any:
     """Convert an unquoted YAML scalar to its value: ``yes`` to True, ``0x10`` to 16, and ``web`` to itself."""

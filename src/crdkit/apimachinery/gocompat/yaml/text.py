@@ -26,7 +26,9 @@ def to_text(data: bytes) -> str:
         return to_utf8(data).decode()
     except UnicodeDecodeError as error:
         line = error.object.count(b"\n", 0, error.start) + 1
-        raise YamlError(f"yaml: {_problem(error.object[error.start : error.start + 4])}", line) from error
+        failure = YamlError(f"yaml: {_problem(error.object[error.start : error.start + 4])}", line)
+        failure.advice = "save the file as UTF-8"
+        raise failure from error
 
 
 def _problem(sequence: bytes) -> str:

@@ -93,7 +93,7 @@ def accepting_any_keys(command: Command) -> Command:
 
 
 def only_parsed(command: Command) -> Command:
-    """Return a command without values, in which Helm loads the chart and parses its templates, but runs none.
+    """Return a command in which Helm loads the chart and its values, and parses its templates, but runs none.
 
     Each template's name gets the prefix ``_``, which makes it a partial.
     """
@@ -101,7 +101,8 @@ def only_parsed(command: Command) -> Command:
     for name, content in without_schemas(command).package.items():
         directory, _, file = name.rpartition("/")
         package[f"{directory}/_{file}" if is_template(name) else name] = content
-    return Command(package=package, flags=[flag for flag in command.flags if flag.startswith("--kube-version=")])
+    flags = [flag for flag in command.flags if flag.startswith("--kube-version=")]
+    return Command(package=package, values=command.values, flags=flags)
 
 
 def _is_requirement(keyword: str, value: Json) -> bool:
@@ -164,7 +165,7 @@ class MissingDependencies:
         for name, content in command.package.items():
             if is_schema(name):
                 changed[name] = edited(content, partial(_accepting, self._keys))
-        texts = self._templates + command.package.get(VALUES, b"") + json.encode(list(command.values))
+        texts = self._templates + command.package.get(VALUES, b"") + command.encoded_values
         if undefined := set(_INCLUDED.findall(texts)) - self._defined:
             definitions = (b'{{ define "%b" }}{{ end }}' % name for name in sorted(undefined))
             changed["templates/_dependencies.tpl"] = b"".join(definitions)

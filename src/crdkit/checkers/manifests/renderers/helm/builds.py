@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import ClassVar
@@ -41,7 +40,7 @@ class ChartBuild(Build):
     def locate_objects(self, tree: Tree, rendered: Sequence[Document], /) -> Iterator[Input]:
         """Attribute each rendered object to its template, or to Chart.yaml if the template is in another directory."""
         chart = self.release.chart
-        values = self.release.values
+        values = self.release.value_documents
         defaults = value_files.defaults(tree, chart)
         own_files = set(chart.files)
         for document in rendered:
@@ -88,7 +87,7 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
         origin=origin,
         release=release,
     )
-    if any("sops" in document.value for document in release.values):
+    if any("sops" in document.value for document in release.value_documents):
         return replace(build, assumption=Unchecked(Reason.NEEDS_CLUSTER, "its values are encrypted with SOPS"))
     if not value_set.is_guess or directory in tree.named:
         return build
@@ -100,7 +99,8 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
 def _release(tree: Tree, chart: Chart, value_set: ValueSet, tool: Tool) -> Release:
     """Read the values and the files that Helm needs. Raises `NoInput`."""
     paths = value_set.paths
-    other_values = [document.value for document in value_files.read(tree, chart, value_set.others)]
+    others = value_files.read(tree, chart, value_set.others)
+    other_values = [document.value for values in others for document in values.documents]
     if not paths:
         defaults = next((document.value for document in value_files.defaults(tree, chart)), {})
         other_values = list(filter(None, (alternatives.unset_in(defaults, values) for values in other_values)))
@@ -109,7 +109,7 @@ def _release(tree: Tree, chart: Chart, value_set: ValueSet, tool: Tool) -> Relea
     return Release(
         chart=chart,
         tool=tool,
-        values=[*value_files.read(tree, chart, paths), *itertools.chain(*given_values)],
+        values=[*value_files.read(tree, chart, paths), *given_values],
         flags=["--include-crds", *given.others],
         file_parameters={key: value_files.named_file(tree, name) for key, name in given.file_parameters.items()},
         may_need_values=value_set.is_guess,

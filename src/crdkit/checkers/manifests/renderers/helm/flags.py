@@ -40,13 +40,18 @@ def boolean_in(arguments: Sequence[str], flag: str) -> bool | None:
     return values[-1].lower() in ("", "1", "t", "true") if values else None
 
 
-def namespace_in(arguments: Sequence[str]) -> str:
-    """Return the last namespace that some arguments for ``helm template`` name, or "" if they name none."""
-    namespace = ""
+def values_in(arguments: Sequence[str], flag: str, shorthand: str) -> list[str]:
+    """Return the values that some arguments for ``helm template`` give a flag, under either of its names."""
+    values = []
     remaining = iter(arguments)
     for argument in remaining:
-        if argument in ("--namespace", "-n"):
-            namespace = next(remaining, "")
-        elif argument.startswith(("--namespace=", "-n")):
-            namespace = argument.removeprefix("--namespace").removeprefix("-n").removeprefix("=")
-    return namespace
+        if argument in (flag, shorthand):
+            values.append(next(remaining, ""))
+        elif argument.startswith((f"{flag}=", shorthand)):
+            values.append(argument.removeprefix(flag).removeprefix(shorthand).removeprefix("="))
+    return values
+
+
+def namespace_in(arguments: Sequence[str]) -> str:
+    """Return the last namespace that some arguments for ``helm template`` name, or "" if they name none."""
+    return next(reversed(values_in(arguments, "--namespace", "-n")), "")

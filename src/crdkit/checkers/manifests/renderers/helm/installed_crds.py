@@ -20,6 +20,7 @@ from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.hooks import HOOK
 from crdkit.checkers.manifests.identity import defined_kind, served_versions
+from crdkit.checkers.manifests.renderers.helm.capabilities import API
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.tree import Tree
 
@@ -33,7 +34,6 @@ _SERVER_METADATA: Final[JsonObject] = {
     "generation": 1,
     "creationTimestamp": "2025-01-01T00:00:00Z",
 }
-_API: Final = re.compile(r"[A-Za-z0-9./-]{1,400}")
 _QUOTED_KIND: Final = re.compile(rb'["`]CustomResourceDefinition["`]')
 # The closing delimiters are optional, so that a malformed template is scanned only once.
 _LITERAL: Final = rb'"(?>[^"\\]|\\.)*+"?|`[^`]*+`?|\'(?>[^\'\\]|\\.)*+\'?|/\*.*?(?:\*/|\Z)'
@@ -75,7 +75,7 @@ def with_crds(tree: Tree, command: Command, crds: Sequence[Document]) -> Command
         for api_version in served_versions(crd.value):
             apis.update((api_version, f"{api_version}/{defined_kind(crd.value).kind}"))
     # The APIs of a large cluster do not fit in one argument.
-    return command.with_flags(*(f"--api-versions={api}" for api in sorted(apis) if _API.fullmatch(api)))
+    return command.with_flags(*(f"--api-versions={api}" for api in sorted(apis) if API.fullmatch(api)))
 
 
 def redirect_lookups(template: bytes) -> bytes:

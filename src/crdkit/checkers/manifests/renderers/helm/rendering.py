@@ -29,7 +29,7 @@ from crdkit.checkers.manifests.renderers.helm import (
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
-from crdkit.checkers.manifests.renderers.helm.template import Command
+from crdkit.checkers.manifests.renderers.helm.template import Command, Values
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
@@ -45,13 +45,18 @@ class Release:
 
     chart: Chart
     tool: Tool
-    values: Sequence[Document] = ()
+    values: Sequence[Values] = ()
     flags: Sequence[str] = ()
     file_parameters: Mapping[str, bytes] = field(default_factory=dict)
     may_need_values: bool = False
     """Whether ``values`` are only a guess, so that the chart's user may supply more."""
     other_values: Sequence[JsonObject] = ()
     """The values in the chart's other value files, which may be meant to be combined with ``values``."""
+
+    @property
+    def value_documents(self) -> list[Document]:
+        """The documents of all ``values``."""
+        return [document for values in self.values for document in values.documents]
 
 
 class HelmRun:
@@ -102,10 +107,10 @@ class HelmRun:
         """Return the Helm command for the known inputs, which include the APIs of the CRDs that were built so far."""
         release = self._release
         known, self._possible_apis = capabilities.apis(self._tree, self._chart)
-        flags = [f"--api-versions={','.join(known)}", f"--kube-version={self._tree.options.kube.git_version}"]
+        flags = [*(f"--api-versions={api}" for api in known), f"--kube-version={self._tree.options.kube.git_version}"]
         return Command(
             package=self._package,
-            values=[document.value for document in release.values],
+            values=release.values,
             flags=[*flags, "--namespace=default", *release.flags],
             file_parameters=release.file_parameters,
         )
@@ -127,7 +132,8 @@ class HelmRun:
             command = unvalidated
             failure = result
         if failures.problems(alternatives.only_parsed(command).try_run(self._tree)):
-            raise CertainFailure(str(failure), 1)
+            advice = [values.advice for values in command.values if values.advice]
+            raise CertainFailure("; ".join([str(failure), *advice]), 1)
         if self._missing:
             return self._without_dependencies(command, failure, self._missing)
         return self._first_accepted_alternative(command, failure, self._unknown_input)
@@ -201,7 +207,7 @@ class HelmRun:
     def _with_other_values(self, command: Command) -> Iterator[Alternative]:
         if others := self._release.other_values:
             cause = Unchecked(Reason.NEEDS_VALUES, "those of its other value files")
-            yield Alternative(cause, replace(command, values=[*others, *command.values]))
+            yield Alternative(cause, replace(command, values=[*map(Values.of, others), *command.values]))
 
     def _without_requirements(self, command: Command) -> Iterator[Alternative]:
         if self._release.may_need_values:
@@ -224,7 +230,7 @@ class HelmRun:
         if self._tree.options.installed_crds is not None:
             objects = self._after_crds_directory(command, objects)
         candidates = list(self._with_other_values(command))
-        if release.may_need_values and not release.values:
+        if release.may_need_values and not release.value_documents:
             candidates += alternatives.null_defaults(command)
         for alternative in self._with_placeholders(command):
             if alternative.command.package.get(VALUES) != command.package.get(VALUES):

@@ -9,15 +9,16 @@ import re
 import zlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field, replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import Document, DocumentError, ProgramError
+from crdkit.checkers.manifests.documents import Document, DocumentError, DocumentText, ProgramError
 from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.renderers import programs
+from crdkit.checkers.manifests.renderers.helm import capabilities
 from crdkit.checkers.manifests.renderers.helm.charts import Package, is_template
 from crdkit.checkers.manifests.renderers.programs import Workspace, WorkspacePath
 from crdkit.checkers.manifests.tree import Tree
@@ -37,15 +38,36 @@ def version_numbers(tree: Tree) -> tuple[int, int]:
     return (int(match[1]), int(match[2])) if match else (0, 0)
 
 
+class Values(NamedTuple):
+    """A value file. Helm gets its ``content`` as it is, and ``documents`` are the mappings that crdkit finds in it."""
+
+    name: str
+    content: bytes
+    documents: Sequence[Document]
+    is_malformed: bool = False
+    advice: str = ""
+    """The line and the probable cause of a syntax error, which Helm's message may lack."""
+
+    @classmethod
+    def of(cls, values: JsonObject) -> Values:
+        """Return a file for some values that crdkit has chosen."""
+        return cls("values", json.encode(values), [Document("values", values, DocumentText(b"", 1))])
+
+
 @record(kw_only=True)
 class Command:
     """All inputs of one run of ``helm template``. ``values`` are in increasing precedence."""
 
     package: Package
-    values: Sequence[JsonObject] = ()
+    values: Sequence[Values] = ()
     flags: Sequence[str] = ()
     file_parameters: Mapping[str, bytes] = field(default_factory=dict)
     """The content for each key of ``--set-file``."""
+
+    @property
+    def encoded_values(self) -> bytes:
+        """The values as JSON, in which comments and spelling make no difference."""
+        return json.encode([document.value for values in self.values for document in values.documents])
 
     def with_flags(self, *flags: str) -> Command:
         """Return the command with more flags."""
@@ -63,7 +85,7 @@ class Command:
         """Return a hash of the chart, the values and all flags but ``--api-versions``."""
         flags = [flag for flag in self.flags if not flag.startswith("--api-versions=")]
         files = {**self.package, **{f"--set-file={key}": data for key, data in self.file_parameters.items()}}
-        digest = hashlib.sha256(json.encode([list(self.values), flags]))
+        digest = hashlib.sha256(self.encoded_values + json.encode(flags))
         for part in Workspace(files=files).key():
             digest.update(part)
         return digest.digest()
@@ -79,16 +101,20 @@ class Command:
         """Return the objects, each with its ``template``. Raises `ProgramError`."""
         if (0, 0) < version_numbers(tree) < OLDEST:
             raise ProgramError(f"Helm {OLDEST[0]}.{OLDEST[1]} or later is needed to render charts", 1)
-        inputs = {f"chart/{name}": content for name, content in self.package.items()}
+        served_only = capabilities.without_helms_own(self.flags)
+        inputs = {f"chart/{name}": served_only(content) for name, content in self.package.items()}
+        names = {}
         arguments: list[programs.Argument] = ["helm", "template"]
         for number, values in enumerate(self.values):
-            inputs[f"values-{number}.json"] = json.encode(values)
-            arguments.append(WorkspacePath(f"values-{number}.json", prefix="--values="))
+            place = f"values-{number}.yaml"
+            inputs[place] = served_only(values.content)
+            names[place] = values.name
+            arguments.append(WorkspacePath(place, prefix="--values="))
         for number, (key, content) in enumerate(self.file_parameters.items()):
             inputs[f"parameter-{number}"] = content
             arguments.append(WorkspacePath(f"parameter-{number}", prefix=f"--set-file={key}="))
         arguments += [*self.flags, "--", WorkspacePath("chart")]
-        output = programs.render(tree, arguments, Workspace(files=inputs))
+        output = programs.render(tree, arguments, Workspace(files=inputs, names=names))
         templates = _templates_by_line(output, self.package)
         return [
             replace(document, template=templates.get(document.source.first_line, CHART))
@@ -104,7 +130,7 @@ def check_size(command: Command, objects: Sequence[Document]) -> None:
     """
     own_files = [content for name, content in command.package.items() if not name.startswith("charts/")]
     manifests = [document.source.data for document in objects if not document.is_in_crds_directory]
-    values = json.encode(list(command.values))
+    values = command.encoded_values
     if 2 * (sum(map(len, own_files)) + sum(map(len, manifests)) + len(values)) < _MAX_SECRET_BYTES:
         return
     content = b"".join([*map(base64.b64encode, own_files), values, *manifests])

@@ -17,6 +17,7 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import Document, DocumentText, NoInput
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart
+from crdkit.checkers.manifests.renderers.helm.template import Values
 from crdkit.checkers.manifests.tree import Tree, once_per_tree
 
 _TEST_VALUES: Final = "ci/*-values.yaml"
@@ -69,8 +70,10 @@ def _has_values(tree: Tree, chart: Chart, path: Path) -> bool:
     try:
         values = _read_values(tree, path, chart.checkout)
     except NoInput:
-        return b"{{" not in tree.content(path)  # A malformed file is kept, so that its build reports the error.
-    return not any("sops" in document.value or "$schema" in document.value for document in values)
+        return b"{{" not in tree.content(path)  # Its build reports the error.
+    if values.is_malformed:
+        return b"{{" not in values.content
+    return not any("sops" in document.value or "$schema" in document.value for document in values.documents)
 
 
 def requested(tree: Tree, chart: Chart, patterns: Sequence[str]) -> list[tuple[Path, ...]]:
@@ -92,22 +95,22 @@ def requested(tree: Tree, chart: Chart, patterns: Sequence[str]) -> list[tuple[P
     return [paths for pattern in patterns for paths in itertools.product(*map(matching, pattern.split(",")))]
 
 
-def read(tree: Tree, chart: Chart, paths: Sequence[Path]) -> list[Document]:
+def read(tree: Tree, chart: Chart, paths: Sequence[Path]) -> list[Values]:
     """Return the values in some files. Only the command line may name one outside the checkout."""
     values = []
     for path in paths:
         if tree.options.trusts_helm_values and files.is_pipe(path):
-            values += parse(named_file(tree, str(path)), str(path))
+            values.append(parse(named_file(tree, str(path)), str(path)))
             continue
         files.Checkout.around(path).check(path)
         if not (tree.options.trusts_helm_values or chart.checkout.contains(path)):
             raise NoInput(f"the value file {path.name} is outside the checkout; give it on the command line")
-        values += _read_values(tree, path, files.Checkout(files.real(path).parent, is_repository=True))
+        values.append(_read_values(tree, path, files.Checkout(files.real(path).parent, is_repository=True)))
     return values
 
 
-def _read_values(tree: Tree, path: Path, checkout: files.Checkout) -> list[Document]:
-    """Return the documents of a value file. Raises `NoInput` if it is malformed, missing or outside a checkout."""
+def _read_values(tree: Tree, path: Path, checkout: files.Checkout) -> Values:
+    """Read a value file. Raises `NoInput` if it is missing or outside a checkout."""
     if not checkout.contains(path):
         raise NoInput(f"the value file {path.name} is outside the checkout")
     if not files.is_file(path):
@@ -116,23 +119,30 @@ def _read_values(tree: Tree, path: Path, checkout: files.Checkout) -> list[Docum
 
 
 @once_per_tree
-def _parse_value_file(tree: Tree, file: Path) -> list[Document]:
-    return parse(tree.content(file), tree.name(file))
+def _parse_value_file(tree: Tree, file: Path) -> Values:
+    return parse(tree.raw_content(file), tree.name(file))
 
 
-def parse(text: bytes, file: str) -> list[Document]:
-    """Return Helm values as documents, so that a finding can point to their lines. Raises `NoInput` if malformed."""
-    result = []
-    for part, first_line in documents.split(text):
+def parse(content: bytes, file: str) -> Values:
+    """Return a value file with its documents, so that a finding can point to their lines.
+
+    Helm decides whether the file is valid. Its releases differ, for example in whether they read a second document.
+    """
+    found = []
+    is_malformed = False
+    advice = ""
+    for part, first_line in documents.split(yaml.to_utf8(content)):
         try:
-            value = yaml.read(part, strict_merges=False).value
+            value = documents.read_yaml(documents.with_line_feeds(part))[0]
         except yaml.YamlError as error:
-            raise NoInput(f"the values in {file} are malformed: {error}") from error
-        if not isinstance(value, dict | None):
-            raise NoInput(f"the values in {file} are not a mapping")
-        if value:
-            result.append(Document(file, value, DocumentText(part, first_line)))
-    return result
+            if error.advice and not is_malformed:
+                advice = f"{file}:{first_line + error.line - 1}: {error.advice}"
+            is_malformed = True
+            continue
+        is_malformed |= not isinstance(value, dict | None)
+        if value and isinstance(value, dict):
+            found.append(Document(file, value, DocumentText(part, first_line)))
+    return Values(file, content, found, is_malformed, advice)
 
 
 @once_per_tree  # Several charts can use the same URL.
