@@ -36,7 +36,8 @@ def test_an_unknown_release_means_the_nearest_known_one(value: str, nearest: Kub
     kube = KubeVersion.parse(value, warnings.append)
     assert kube == nearest._replace(in_place_of=value)
     assert KubeVersion.parse(kube, warnings.append) == kube
-    assert warnings == [f"crdkit does not know Kubernetes {value}, and emulates {nearest.release} instead"]
+    oldest = "; the oldest supported version is 1.33" if value in ("1.3", "1.32.9") else ""
+    assert warnings == [f"crdkit does not know Kubernetes {value}, and emulates {nearest.release} instead{oldest}"]
 
 
 def test_an_unknown_release_that_was_constructed_keeps_its_gates() -> None:

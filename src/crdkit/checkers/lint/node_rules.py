@@ -169,7 +169,7 @@ def rule_without_message(node: Node) -> Iterator[Violation]:
         if not cel_rule.get("message") and not cel_rule.get("messageExpression"):
             yield Violation(
                 (schema_path(node) / "x-kubernetes-validations").index(index),
-                f"the rule {_shown(cel_rule.get('rule'))} has no message",
+                f"the rule {_shown(cel_rule.get('rule', ''))} has no message",
             )
 
 

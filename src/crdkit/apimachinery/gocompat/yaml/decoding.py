@@ -156,9 +156,12 @@ class _Decoder:
     def __init__(self, source: str, masks: dialect.Masks | None, *, strict_merges: bool) -> None:
         self._strict_merges = strict_merges
         self._source = source
-        self._events = masks.unmasking(_Parser(masks.source).get_event) if masks else _Parser(source).get_event
+        self._parsed = masks.source if masks else source
+        events = _Parser(self._parsed).get_event
+        self._events = masks.unmasking(events) if masks else events
         self._next = self._events
         self._has_question_mark = "?" in source
+        self._has_escaped_slash = "\\" in source and "\\/" in source  # One character is found much faster.
         self._duplicates: list[RepeatedKey] = []
         self._anchors: dict[str, _Anchor | None] = {}
         self._nodes = self._aliased_nodes = self._size = self._deepest = 0
@@ -194,7 +197,11 @@ class _Decoder:
             if type(event) is pyyaml.ScalarEvent and not event.tag:  # Most nodes, so they take no further call.
                 self._nodes += 1
                 self._size += len(text := event.value)
-                return text if event.style else resolve(text)
+                if not event.style:
+                    return resolve(text)
+                if self._has_escaped_slash:
+                    dialect.check_escapes(event, self._parsed)
+                return text
             return self._content(event, depth)
         if isinstance(event, pyyaml.AliasEvent):
             return self._alias(event, depth)
@@ -231,6 +238,7 @@ class _Decoder:
         self._nodes += 1
         if type(event) is pyyaml.ScalarEvent:
             self._size += len(event.value)
+            dialect.check_escapes(event, self._parsed)
             if event.tag:
                 return self._tagged(event)
             return event.value if event.style else resolve(event.value)

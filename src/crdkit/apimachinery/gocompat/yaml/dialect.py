@@ -12,7 +12,7 @@ U+FEFF at the start of a line     Text                        Ignored
 ``%YAML 1.2``                     An error                    Accepted
 ================================  ==========================  ======================
 
-The first and the last show in the parser's events. For the others, `Masks` hides the characters in question from
+What only Go rejects is found in the parser's events. For the rest, `Masks` hides the characters in question from
 libyaml, and puts them back once the events have shown in which kind of scalar they are.
 """
 
@@ -37,12 +37,13 @@ _NOT_ENDED: Final = (
 )
 """The problems whose cause is where a key or a string starts, and not where the parser has noticed them."""
 
+_ESCAPED_SLASH: Final = re.compile(r"(?<!\\)(?:\\\\)*+\\/")
 _TAG: Final = r"![\w;/?:@&=+$.!~*()%-]*+[,\[\]][\w;/?:@&=+$.!~*()%,\[\]-]*+"
 _TAG_WITH_INDICATOR: Final = re.compile(r"!(?<![^\s\[{,]!)[\w;/?:@&=+$.!~*()%-]{0,64}+[,\[\]]")
 _TO_MASK: Final = re.compile(
     rf"""(?P<before>(?:[\[{{,]|:\s|(?<!\S)[?-]\s)\s*+(?:&[\w-]++[ \t]++)?)(?P<tag>{_TAG})
     | \\\\                                # An escaped backslash escapes nothing.
-    | \\(?=['/])
+    | \\(?=')
     | \ufeff
     # A colon that does not continue an unquoted scalar separates a key from its value.
     | (?<![\s\x85\u2028\u2029"'\[\]{{}},])(?P<space>(?<![?:])[ \t]++)?:(?=[,?\[\]{{}}])
@@ -53,7 +54,7 @@ _TO_MASK: Final = re.compile(
 
 def may_pass_wrongly(source: str) -> bool:
     """Return whether libyaml may accept a document with another result than Go's, unless it has `Masks`."""
-    return "\\/" in source or "\ufeff" in source or bool(_TAG_WITH_INDICATOR.search(source))
+    return "\ufeff" in source or bool(_TAG_WITH_INDICATOR.search(source))
 
 
 def may_fail_wrongly(error: pyyaml.YAMLError) -> bool:
@@ -94,10 +95,7 @@ class Masks:
     def _value(self, event: Any) -> str:
         value: str = event.value
         if event.style == '"':
-            backslash = self._masks["\\"]
-            if f"{backslash}/" in value:
-                raise _error(_UNKNOWN_ESCAPE, event.start_mark.line, is_in_token=True)
-            value = value.replace(backslash, "")
+            value = value.replace(self._masks["\\"], "")
         for character, mask in self._masks.items():
             value = value.replace(mask, character)
         return value
@@ -118,6 +116,13 @@ def in_flow(next_event: Callable[[], Any], start: Any) -> Callable[[], Any]:
     return checked
 
 
+def check_escapes(scalar: Any, source: str) -> None:
+    """Raise `YamlError` if the event of a scalar is for one in double quotes that has an escaped slash."""
+    start = scalar.start_mark
+    if scalar.style == '"' and (match := _ESCAPED_SLASH.search(source, start.index, scalar.end_mark.index)):
+        raise _error(_UNKNOWN_ESCAPE, start.line + source.count("\n", start.index, match.start()), is_in_token=True)
+
+
 def check_version(start: Any) -> None:
     """Raise `YamlError` if the event that starts a document has a ``%YAML`` directive that Go rejects."""
     if start.version not in (None, (1, 1)):
@@ -129,7 +134,9 @@ def syntax_error(error: pyyaml.YAMLError, source: str) -> YamlError:
     if isinstance(error, pyyaml.reader.ReaderError):
         line = source.count("\n", 0, max(source.find(chr(error.character)), 0)) + 1
         return YamlError(f"yaml: {error.reason}", line)
-    assert isinstance(error, pyyaml.MarkedYAMLError) and error.problem and error.problem_mark  # noqa: PT018
+    assert isinstance(error, pyyaml.MarkedYAMLError)
+    assert error.problem is not None
+    assert error.problem_mark is not None
     if error.problem == "exceeded maximum nesting depth":
         return YamlError(TOO_DEEP)
     is_in_token = isinstance(error, pyyaml.scanner.ScannerError)

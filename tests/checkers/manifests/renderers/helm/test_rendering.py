@@ -72,7 +72,7 @@ def test_a_failure_behind_a_test_for_an_api_is_unchecked() -> None:
     write(chart(template='{{ if .Capabilities.APIVersions.Has "example.com/v1" }}{{ fail "broken" }}{{ end }}'))
     assert outcome() == (
         "known only in the cluster: rendered without its optional APIs:"
-        " 'helm template' failed: Error: execution error at (c/templates/a.yaml:1:58): broken"
+        " 'helm template' failed: Error: execution error at (c/templates/a.yaml:1:116): broken"
     )
 
 
