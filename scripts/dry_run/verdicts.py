@@ -72,16 +72,16 @@ class Programs:
         """
         command = ["kubectl", "apply", "--dry-run=server", *flags, "--filename"]
         process = self.run(*command, next(iter(names)).parent)
-        accepted = set(re.findall(r"(?m)^[^/ ]+/(\S+) ", process.stdout))
+        accepted = Counter(re.findall(r"(?m)^[^/ ]+/(\S+) ", process.stdout))
         parts = re.split(r"(?m)^(?=Error from server|error[: ]|resource mapping|unable to|Warning:)", process.stderr)
         errors = {Path(path): part for part in parts for path in re.findall(r'(/[^\s"]+\.yaml)\b', part)}
-        repeated = {name for name, count in Counter(names.values()).items() if count > 1}
+        expected = Counter(name for path, name in names.items() if path not in errors)
         verdicts = {}
         for path, name in names.items():
             if path in errors:
                 verdicts[path] = Verdict(errors[path])
             else:
-                verdicts[path] = Verdict() if name in accepted - repeated else self.verdict(*command, path)
+                verdicts[path] = Verdict() if accepted[name] == expected[name] else self.verdict(*command, path)
         return verdicts
 
     def crdkit_verdicts(self, paths: Sequence[Path], *options: str) -> dict[Path, Verdict]:

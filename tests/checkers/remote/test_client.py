@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 from crdkit.checkers.remote.client import ApiError, Client, Unreachable
-from crdkit.checkers.remote.discovery import ServedKind, discover
+from crdkit.checkers.remote.discovery import discover
 from crdkit.checkers.remote.kubeconfig import load_context
 from tests.support.kubeconfigs import write_kubeconfig
 
@@ -126,7 +126,7 @@ def test_discovery_of_a_server_that_emulates_a_release_and_lists_each_group_alon
         "1.34",
         {"metrics.k8s.io/v1beta1"},
     )
-    assert found.kinds == {("v1", "Namespace"): ServedKind("namespaces", is_namespaced=False, is_readable=True)}
+    assert found.kinds == {("v1", "Namespace"): ("namespaces", False, True, {"Namespace"})}
 
 
 def test_discovery_rejects_another_sort_of_server(mock):

@@ -18,6 +18,7 @@ from tests.support.checkers.manifests import placed, policy
 from tests.support.checkers.repository import config_map, deployment, namespace, obj, project, write  # noqa: F401
 from tests.support.cli.commands import crdkit, validate
 from tests.support.clients.widgets import WIDGET_CRD, widget
+from tests.support.programs import needs_helm
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("project")]
 
@@ -44,7 +45,7 @@ def pod(**spec: str) -> dict[str, object]:
 
 def read(*manifests: object) -> list[str]:
     with connect("cluster:") as cluster:
-        state = ClusterState(cluster.discovery, cluster.namespace, is_emulated=True)
+        state = ClusterState(cluster.discovery, cluster.namespace, apis=None)
         return [
             file.removeprefix("cluster:/") for file, _ in objects.read(cluster, placed("a.yaml", *manifests), state)
         ]
@@ -159,6 +160,18 @@ def test_an_update_is_merged_as_kubectl_would(apiserver: Server) -> None:
     without_spec = obj("IngressClass", "a", "networking.k8s.io/v1")
     assert errors(without_spec, obj("Service", "a", spec={"ports": ports * 2}), options="--method=client-side") == []
     assert "field is immutable" in errors(deployment(app="other") | {"metadata": hook["metadata"]})[0]
+
+
+@needs_helm
+def test_a_chart_sees_the_cluster() -> None:
+    apis = ["example.com/v1/Widget", "apps/v1/Scale", "monitoring.coreos.com/v1", "policy/v1beta1"]
+    seen = "".join(f'{{{{ .Capabilities.APIVersions.Has "{api}" }}}} ' for api in apis)
+    template = f'apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: "{seen}{{{{ .Capabilities.KubeVersion }}}}"}}'
+    write({"c/Chart.yaml": {"apiVersion": "v2", "name": "c", "version": "1.0.0"}, "c/templates/a.yaml": template})
+    with Server(kube_version="1.34.3") as server, server.redirect_clients():
+        server.apply(WIDGET_CRD)
+        (finding,) = validate("c", "--against=cluster:")["findings"]
+    assert '"true true false false v1.34.3"' in finding["message"]
 
 
 def secret_policy(expression: str) -> list[dict[str, object]]:

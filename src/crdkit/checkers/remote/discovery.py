@@ -24,6 +24,7 @@ class ServedKind(NamedTuple):
     plural: str
     is_namespaced: bool
     is_readable: bool
+    subresource_kinds: frozenset[str] = frozenset()
 
 
 @record
@@ -38,6 +39,13 @@ class Discovery:
     """The kinds by apiVersion and name."""
     unavailable: frozenset[str]
     """The API versions whose kinds are unknown, because their extension API server does not respond."""
+
+    def names(self) -> Iterator[str]:
+        """Yield each API as Helm shows it to a chart: ``apps/v1``, ``apps/v1/Deployment`` and ``apps/v1/Scale``."""
+        yield from self.unavailable
+        for (api_version, kind), served in self.kinds.items():
+            yield api_version
+            yield from (f"{api_version}/{name}" for name in (kind, *served.subresource_kinds))
 
 
 def discover(client: Client) -> Discovery:
@@ -76,7 +84,8 @@ def _api_versions(client: Client, root: str) -> Iterator[tuple[str, list[tuple[s
 
 def _aggregated_kind(entry: Json) -> tuple[str, ServedKind]:
     is_namespaced = string_at(entry, "scope") == "Namespaced"
-    served = ServedKind(string_at(entry, "resource"), is_namespaced, "get" in items_at(entry, "verbs"))
+    others = frozenset(string_at(each, "responseKind", "kind") for each in items_at(entry, "subresources")) - {""}
+    served = ServedKind(string_at(entry, "resource"), is_namespaced, "get" in items_at(entry, "verbs"), others)
     return string_at(entry, "responseKind", "kind"), served
 
 
@@ -85,10 +94,14 @@ def _listed_kinds(client: Client, path: str) -> list[tuple[str, ServedKind]] | N
         document: JsonObject = client.call("GET", path)
     except ApiError:  # kubectl goes on without this API version too.
         return None
+    entries = {string_at(entry, "name"): entry for entry in items_at(document, "resources")}
     kinds = []
-    for entry in items_at(document, "resources"):
-        plural = string_at(entry, "name")
+    for plural, entry in entries.items():
         if "/" not in plural:
-            served = ServedKind(plural, value_at(entry, "namespaced") is True, "get" in items_at(entry, "verbs"))
+            others = frozenset(
+                string_at(each, "kind") for name, each in entries.items() if name.startswith(f"{plural}/")
+            )
+            is_namespaced = value_at(entry, "namespaced") is True
+            served = ServedKind(plural, is_namespaced, "get" in items_at(entry, "verbs"), others)
             kinds.append((string_at(entry, "kind"), served))
     return kinds

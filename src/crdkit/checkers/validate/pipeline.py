@@ -74,14 +74,17 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
 
 
 def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
-    """Return the options with a cluster's optional APIs, and with its context's namespace for releases, as in Helm."""
-    if cluster.client.namespace:
-        helm_option = (f"--namespace={cluster.namespace}", *options.reading.helm_option)
-        reading = replace(options.reading, helm_option=helm_option)
-        options = replace(options, reading=reading, settings=replace(options.settings, helm_option=helm_option))
-    if options.is_version_given:
-        return options
-    return replace(options, kube_versions=[cluster.with_optional_apis(kube) for kube in options.kube_versions])
+    """Return the options with a cluster's APIs, and with its version and its context's namespace for charts."""
+    defaults = [f"--namespace={cluster.namespace}"] if cluster.client.namespace else []
+    reading = options.reading
+    if not options.is_version_given:
+        kube = cluster.with_optional_apis(options.kube_versions[0])
+        defaults.append(f"--kube-version={cluster.discovery.git_version}")  # A chart can test a suffix such as -eks.
+        options = replace(options, kube_versions=[kube])
+        reading = replace(reading, served_apis=cluster.apis(kube))
+    helm_option = (*defaults, *reading.helm_option)
+    settings = replace(options.settings, helm_option=helm_option)
+    return replace(options, reading=replace(reading, helm_option=helm_option), settings=settings)
 
 
 def _rendered(
@@ -112,7 +115,7 @@ def _read_clusters(options: Options, current: Manifests, existing: Manifests) ->
     if not options.clusters:
         return None
     first = options.clusters[0]
-    state = ClusterState(first.discovery, first.namespace, is_emulated=not options.is_version_given)
+    state = ClusterState(first.discovery, first.namespace, options.reading.served_apis)
     for cluster in options.clusters:
         existing.inputs += live_objects.read(cluster, current.inputs, state)
     return state

@@ -140,7 +140,7 @@ class Sender:
             result = await self._cluster.apply(resource, manifest, deployer, dry_run=dry_run)
         else:
             # A live cluster has said what it serves, so no option of crdkit would help.
-            kube = None if live and live.is_emulated else self._settings.kube
+            kube = None if live and live.apis is not None else self._settings.kube
             result = unknown_kinds.not_served(manifest, {} if resource else self._plan.kinds, kube)
         if store and is_crd(manifest):
             kind = defined_kind(manifest)

@@ -11,7 +11,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
-from crdkit.apimachinery.scheme.kinds import known_kinds
+from crdkit.apimachinery.scheme.kinds import all_kinds, known_kinds
 from crdkit.checkers.manifests import sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
@@ -48,6 +48,12 @@ class LiveCluster:
         apis = {kind.resource_path: True for kind in served if kind.optional} | dict(kube.apis)
         gates = {kind.gate for kind in served if kind.gate and not is_enabled(kind.gate, kube)}
         return kube._replace(apis=frozenset(apis.items()), flipped_gates=kube.flipped_gates | gates)
+
+    def apis(self, kube: KubeVersion) -> frozenset[str]:
+        """Return the names of the APIs that the cluster serves, and of those that the options have turned on."""
+        chosen = [kind for kind in all_kinds(kube) if (kind.resource_path, True) in kube.apis]
+        names = (name for kind in chosen for name in (kind.api_version, f"{kind.api_version}/{kind.kind}"))
+        return frozenset((*self.discovery.names(), *names))
 
     def crd_files(self) -> list[tuple[str, bytes]]:
         """Return a name and the JSON of each CRD, or none if the user may not list them."""

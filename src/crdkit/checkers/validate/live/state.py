@@ -29,8 +29,8 @@ class ClusterState:
     discovery: Discovery
     namespace: str
     """The namespace of an object that names none."""
-    is_emulated: bool
-    """Whether the release is the cluster's. Otherwise the user has chosen one, which decides about built-in kinds."""
+    apis: frozenset[str] | None
+    """The result of `LiveCluster.apis`, or None if the user has chosen a release. That decides on built-in kinds."""
     absent: set[ObjectKey] = field(default_factory=set)
     """The Namespaces and the ServiceAccounts of Pods that the cluster lacks."""
     terminating: set[str] = field(default_factory=set)
@@ -55,7 +55,7 @@ class ClusterState:
 
     def lacks_built_in(self, manifest: JsonObject) -> bool:
         """Return whether the cluster has turned off the API of a built-in object, or is too old for it."""
-        return self.is_emulated and not self._may_serve(manifest)
+        return self.apis is not None and f"{manifest['apiVersion']}/{manifest['kind']}" not in self.apis
 
     def why_not_emulated(self, manifest: JsonObject, *, has_crd: bool) -> Unchecked | None:
         """Return why a manifest of a kind that crdkit does not serve is unchecked, or None if that is an error.
@@ -64,7 +64,7 @@ class ClusterState:
         """
         api_version, kind = string_at(manifest, "apiVersion"), group_kind(manifest)
         if kind.group in builtin_groups():
-            is_served = self.is_emulated and self._may_serve(manifest)
+            is_served = self.apis is not None and self._may_serve(manifest)
             return Unchecked(Reason.UNSUPPORTED, f"crdkit lacks {kind.kind} of {api_version}") if is_served else None
         if has_crd or not self._may_serve(manifest):
             return None

@@ -43,7 +43,7 @@ def apis(tree: Tree, chart: Chart) -> tuple[list[str], list[str]]:
 
 def _custom_apis(tree: Tree, groups: set[str]) -> Iterator[str]:
     """Yield ``group/version/Kind`` for the CRDs of some API groups, in ``--crds`` and in files outside charts."""
-    if tree.crds is not None and tree.options.served_apis is None:
+    if tree.crds is not None:
         yield from tree.crds.apis(groups)
     # If the cluster's CRDs are known, a CRD in another file, such as a copy of the chart's own, is not one of them.
     if tree.options.installed_crds is not None:
