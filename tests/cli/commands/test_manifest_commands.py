@@ -199,13 +199,13 @@ def test_upgrade_exits_with_2_if_it_cannot_rewrite(old: Path) -> None:
 def test_upgrade_reports_malformed_yaml_and_continues(old: Path, options: Sequence[str]) -> None:
     broken = "---\na: 1\nb: [1\n"
     old.write_text(OLD + broken)
-    line = OLD.count("\n") + 2
+    line = OLD.count("\n") + 3
     result = crdkit("versions", "upgrade-v1beta1", *options, old)
     assert (result.exit_code, result.stderr) == (1, f"{old}:{line}: error: yaml: did not find expected ',' or ']'\n")
     written = {(): result.stdout, ("--in-place",): old.read_text()}
     assert written.get(options, NEW + broken) == NEW + broken
     piped = crdkit("versions", "upgrade-v1beta1", "-", stdin=broken)
-    assert (piped.exit_code, piped.stderr) == (1, "-:2: error: yaml: did not find expected ',' or ']'\n")
+    assert (piped.exit_code, piped.stderr) == (1, "-:3: error: yaml: did not find expected ',' or ']'\n")
 
 
 class Terminal:

@@ -136,6 +136,9 @@ EXAMPLES = {
     (Reason.UNKNOWN_RELEASE, "1.99, emulated as"): Example(
         {".crdkit.yaml": "kube-version: '1.99'"}, {".crdkit.yaml": "kube-version: '1.34.1'"}
     ),
+    (Reason.OLD_RELEASE, "1.32, emulated as"): Example(
+        {".crdkit.yaml": "kube-version: '1.32'"}, {".crdkit.yaml": "kube-version: '1.33'"}
+    ),
     (Reason.NOT_APPLICABLE, "as an install"): Example(
         chart(template='{{ if .Release.IsUpgrade }}{{ fail "a" }}{{ end }}'),
         chart(template="# {{ .Release.IsUpgrade }}"),

@@ -161,7 +161,7 @@ def test_configuration_file_cannot_make_explore_run_code_or_write_files(key: str
         ("validate: {output: [json]}", "output must be a single value"),
         ("validate: {force-conflicts: maybe}", "not a valid boolean"),
         ("[a]", "expected a mapping"),
-        ("[", "config.yaml: while parsing"),
+        ("[", "config.yaml: line 1: yaml: expected the node content"),
     ],
 )
 def test_bad_configuration_is_rejected(content: str, message: str) -> None:

@@ -289,3 +289,10 @@ def test_reports_unknown_fields_and_a_missing_version() -> None:
 def test_missing_spec_needs_action() -> None:
     (crd,) = manifests.upgrade(b"apiVersion: apiextensions.k8s.io/v1beta1\nkind: CustomResourceDefinition").rewritten
     assert (crd.notes[0].message, crd.notes[0].needs_action) == ("spec is missing", True)
+
+
+def test_bytes_that_are_not_utf8_are_kept() -> None:
+    data = b"# caf\xe9 au lait\napiVersion: apiextensions.k8s.io/v1beta1\nkind: CustomResourceDefinition\n"
+    result = manifests.upgrade(data)
+    assert result.data == data
+    assert [str(error) for error in result.malformed] == ["yaml: invalid trailing UTF-8 octet (save the file as UTF-8)"]
