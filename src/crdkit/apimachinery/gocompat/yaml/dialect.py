@@ -107,11 +107,11 @@ def in_flow(next_event: Callable[[], Any], start: Any) -> Callable[[], Any]:
 
     def checked() -> Any:
         event = next_event()
-        if type(event) is pyyaml.ScalarEvent and not event.style and "?" in event.value:
-            error = _error(f"did not find expected ',' or '{bracket}'", event.start_mark.line, is_in_token=False)
-            error.advice = "quote a value that has a '?'"
-            raise error
-        return event
+        if getattr(event, "style", None) or "?" not in getattr(event, "value", ""):
+            return event
+        error = _error(f"did not find expected ',' or '{bracket}'", event.start_mark.line, is_in_token=False)
+        error.advice = "quote a value that has a '?'"
+        raise error
 
     return checked
 
