@@ -59,8 +59,9 @@ def test_an_unknown_release_is_served_as_the_nearest_with_one_warning(
     pinned: str, unknown: str, served: str, directory: str
 ) -> None:
     result = envtest("--path", "--kube-version", pinned)
+    oldest = f"; the oldest supported version is {SUPPORTED[0]}" if served == SUPPORTED[0].release else ""
     assert result.stderr.splitlines() == [
-        f"crdkit envtest: warning: crdkit does not know Kubernetes {unknown}, and emulates {served} instead",
+        f"crdkit envtest: warning: crdkit does not know Kubernetes {unknown}, and emulates {served} instead{oldest}",
         f"crdkit envtest: serving Kubernetes {served} from --kube-version",
     ]
     (script,) = Path(result.stdout.strip()).glob(f"k8s/{directory}-*/kube-apiserver")

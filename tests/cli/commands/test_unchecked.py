@@ -198,7 +198,7 @@ def test_a_chart_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_every_reason_has_an_example() -> None:
-    others = {Reason.NEEDS_HELM, Reason.NOT_IN_STREAM}
+    others = {Reason.UNREADABLE, Reason.NEEDS_HELM, Reason.NOT_IN_STREAM}
     assert set(Reason) == {reason for reason, _ in EXAMPLES} | OF_OTHER_COMMANDS | OF_REVISIONS | others
 
 

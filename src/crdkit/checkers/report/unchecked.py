@@ -41,7 +41,7 @@ class Reason(enum.Enum):
     NEEDS_CLUSTER = "known only in the cluster", "try it on a cluster"
     UNREADABLE = (
         "cannot be read from the cluster",
-        "use a context that may read it, or give it with --against or --crds",
+        "use a context that may read it, or accept this with a baseline",
     )
     UNSUPPORTED = "not supported", "check it with its own tool"
     UNKNOWN_RELEASE = "unknown Kubernetes release", "upgrade crdkit, or choose a release that it knows"
