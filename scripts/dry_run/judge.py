@@ -107,7 +107,9 @@ class Judge:
         """Return a manifest with a random change, which leaves it the same object."""
         fixed = {name: manifest[name] for name in ("apiVersion", "kind", "metadata")}
         body = {name: value for name, value in manifest.items() if name not in fixed}
-        changed = mutate_json(self._random, body) if body else body
+        # crdkit also checks the CRDs that Crossplane would derive, which a dry run does not.
+        is_changed = body and manifest["kind"] != "CompositeResourceDefinition"
+        changed = mutate_json(self._random, body) if is_changed else body
         return changed | fixed if isinstance(changed, dict) and "\\ud800" not in json.dumps(changed) else manifest
 
     def _store(self, manifests: Sequence[Manifest]) -> None:

@@ -93,7 +93,9 @@ class Programs:
         errors = [entry for entry in report["findings"] if entry["severity"] == "error"]
         errors = [entry for entry in errors if _BEYOND_DRY_RUN not in entry["message"]]
         messages = {self._given(entry["file"], paths): entry["message"] for entry in errors}
-        reasons = {self._given(entry["file"], paths): entry["reason"] for entry in report["unchecked"]}
+        # A chart has several reasons, and one for its README must not hide the others.
+        unchecked = sorted(report["unchecked"], key=lambda entry: not entry["reason"].startswith("no objects"))
+        reasons = {self._given(entry["file"], paths): entry["reason"] for entry in unchecked}
         verdicts = {}
         for path in paths:
             has_no_objects = reasons.get(path, "").startswith("no objects")
