@@ -145,8 +145,8 @@ def test_a_user_of_one_namespace_gets_a_useful_result(apiserver: Server) -> None
     apiserver.apply([live | {"metadata": live["metadata"] | IN_SHOP}, WIDGET_CRD, *CLASSES])
     assert errors(deployment(), pod(priorityClassName="a", runtimeClassName="a"), widget("a", size=-1)) == []
     assert {entry["object"]: entry["reason"] for entry in validate("a.yaml", "--against=cluster:")["unchecked"]} == {
-        "Deployment shop/a": "cannot be read from the cluster: admission policies",
-        "Pod shop/a": "cannot be read from the cluster: RuntimeClasses, PriorityClasses, admission policies",
+        "Deployment shop/a": "cannot be read from the cluster: admission policies, webhooks",
+        "Pod shop/a": "cannot be read from the cluster: RuntimeClasses, PriorityClasses, admission policies, webhooks",
         "Widget shop/a": "cannot be read from the cluster: the CRD of Widget.example.com",
     }
     assert "field is immutable" in errors(deployment(app="other"))[0]
@@ -160,6 +160,97 @@ def test_an_update_is_merged_as_kubectl_would(apiserver: Server) -> None:
     without_spec = obj("IngressClass", "a", "networking.k8s.io/v1")
     assert errors(without_spec, obj("Service", "a", spec={"ports": ports * 2}), options="--method=client-side") == []
     assert "field is immutable" in errors(deployment(app="other") | {"metadata": hook["metadata"]})[0]
+
+
+def test_an_object_that_kubectl_has_created_is_updated_as_by_kubectl_apply(apiserver: Server) -> None:
+    def with_variable(**source: object) -> dict[str, object]:
+        manifest = deployment()
+        manifest["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "E", **source}]
+        return manifest
+
+    path = "/apis/apps/v1/namespaces/default/deployments?fieldManager=kubectl-create"
+    apiserver.request("POST", path, with_variable(value="v"))
+    (message,) = errors(with_variable(valueFrom={"fieldRef": {"fieldPath": "metadata.name"}}))
+    assert "may not be specified when `value` is not empty" in message
+
+    applied = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps({"stringData": {"a": "1", "b": "2"}})}
+    secret = obj("Secret", "s", immutable=True, stringData={"a": "1", "b": "2"}, metadata={"annotations": applied})
+    apiserver.request("POST", "/api/v1/namespaces/default/secrets", secret)
+    assert errors(obj("Secret", "s", immutable=True, stringData={"a": "1"})) == []
+
+
+def test_kubectl_rounds_a_large_integer_that_changes_in_a_custom_resource(apiserver: Server) -> None:
+    apiserver.apply([WIDGET_CRD, widget("a")])
+    largest = widget("a") | {"spec": {"size": 1, "parts": [{"name": "a", "count": 2**63 - 1}]}}
+    assert errors(largest, options="--method=server-side") == []
+    assert "must be of type integer" in errors(largest, options="--method=client-side")[0]
+
+
+def test_a_manifest_that_was_saved_from_another_version_is_an_error(apiserver: Server) -> None:
+    apiserver.apply(obj("ConfigMap", "a"))
+    saved = apiserver.get("ConfigMap", "a")
+    assert errors(saved) == []
+    apiserver.apply(obj("ConfigMap", "a", data={"a": "b"}))
+    assert errors(saved) == ["metadata.resourceVersion: the object has been modified (remove this field)"]
+    other = obj("ConfigMap", "a", metadata={"uid": "other"})
+    assert errors(other) == ["metadata.uid: field is immutable (remove this field)"]
+
+
+def test_a_live_quota_applies_with_its_usage(apiserver: Server) -> None:
+    quota = obj("ResourceQuota", "q", spec={"hard": {"secrets": "1", "pods": "0"}})
+    apiserver.apply(obj("Secret", "a"))
+    apiserver.apply(quota)
+    apiserver.wait_for("ResourceQuota", "q", lambda live: live.get("status", {}).get("used", {}).get("secrets") == "1")
+    assert errors(obj("Secret", "a"), deployment()) == []
+    assert "exceeded quota: q" in errors(obj("Secret", "b"))[0]
+    assert errors(obj("Secret", "b"), obj("ResourceQuota", "q", spec={"hard": {"secrets": "2"}})) == []
+
+
+def test_a_service_must_fit_the_ranges_of_the_cluster(apiserver: Server) -> None:
+    def service(**spec: str) -> dict[str, object]:
+        return obj("Service", "a", spec={"ports": [{"port": 80}], **spec})
+
+    own = apiserver.get("Service", "kubernetes")["spec"]["clusterIP"]
+    assert errors(service(clusterIP=f"{own}0")) == []
+    assert "range" in errors(service(clusterIP="192.0.2.1"))[0]
+    assert "not configured for dual-stack" in errors(service(ipFamilyPolicy="RequireDualStack"))[0]
+
+
+def test_an_object_that_a_live_webhook_may_get_is_unchecked(apiserver: Server) -> None:
+    webhook = {
+        "name": "a.example.com",
+        "admissionReviewVersions": ["v1"],
+        "sideEffects": "None",
+        "clientConfig": {"service": {"namespace": "default", "name": "missing"}},
+        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}],
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "default"}},
+    }
+    apiserver.apply(obj("Secret", "old"))
+    path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+    configuration = obj("ValidatingWebhookConfiguration", "a", "admissionregistration.k8s.io/v1", webhooks=[webhook])
+    apiserver.request("POST", path, configuration)
+    others = [obj("Secret", "old"), obj("ConfigMap", "a"), obj("Secret", "a", metadata={"namespace": "kube-system"})]
+    assert errors(*others, options="--fail-on=unchecked") == []
+    assert "the webhook a.example.com" in errors(obj("Secret", "a"), options="--fail-on=unchecked")[0]
+
+
+@pytest.mark.usefixtures("apiserver")
+def test_the_parameters_of_a_new_policy_may_be_in_the_cluster() -> None:
+    rules = policy({"expression": "params.data.a == ''"}, paramKind={"apiVersion": "v1", "kind": "ConfigMap"})
+    rules[1]["spec"]["paramRef"] = {"name": "limits", "parameterNotFoundAction": "Deny"}
+    assert errors(deployment(), *rules) == []
+    assert "the parameters of the policy p" in errors(deployment(), *rules, options="--fail-on=unchecked")[0]
+
+
+@needs_helm
+@pytest.mark.usefixtures("apiserver")
+@pytest.mark.parametrize("manifest", [obj("Namespace", "shop"), obj("Secret", "a", metadata={"namespace": "default"})])
+def test_the_namespace_of_a_release_must_exist_first(manifest: object, monkeypatch: pytest.MonkeyPatch) -> None:
+    write({"c/Chart.yaml": {"apiVersion": "v2", "name": "c", "version": "1.0.0"}, "c/templates/a.yaml": manifest})
+    monkeypatch.setenv("HELM_NAMESPACE", "shop")
+    (finding,) = validate("c", "--against=cluster:")["findings"]
+    assert finding["message"].startswith('namespaces "shop" not found')
+    assert validate("c", "--against=cluster:", "--helm-option=--create-namespace")["findings"] == []
 
 
 @needs_helm

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import enum
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
 from typing import Final
 
@@ -21,7 +21,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
-from crdkit.apimachinery.meta.values import deep_copy, is_empty, items_at, string_at
+from crdkit.apimachinery.meta.values import deep_copy, is_empty, items_at, mapping_at, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apimachinery.scheme.protobuf import envelope
@@ -58,8 +58,8 @@ from crdkit.options.declarations import Options
 from crdkit.options.values import DEFAULT_OPTIONS
 
 _ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))
-_OPTIONS: Final[Options] = DEFAULT_OPTIONS | {"service_cluster_ip_range": "0.0.0.0/0,::/0"}
-"""Service networks differ between clusters, so every address of both families is allowed."""
+_ALL_ADDRESSES: Final = ("0.0.0.0/0", "::/0")
+"""Service networks differ between clusters, so by default every address of both families is allowed."""
 _GENERATED: Final = ("uid", "resourceVersion", "creationTimestamp", "managedFields")
 _WITHOUT_RULES: Final = ("ServiceAccount",)
 """The kinds of which Kubernetes itself validates only the types and metadata."""
@@ -98,11 +98,12 @@ class _WithoutWebhooks(ConverterFactory):
 
 
 @asynccontextmanager
-async def start_cluster(kube: KubeVersion) -> AsyncIterator[TargetCluster]:
+async def start_cluster(kube: KubeVersion, service_ranges: Sequence[str] = ()) -> AsyncIterator[TargetCluster]:
     """Run an in-memory API server for validating manifests, for the duration of an ``async with`` block."""
     cache = Cache(MemoryDriver())
     await cache.start()
-    registry = Registry(cache, kube, controllers=False, conversion=_WithoutWebhooks(), options=_OPTIONS)
+    options: Options = DEFAULT_OPTIONS | {"service_cluster_ip_range": ",".join(service_ranges or _ALL_ADDRESSES)}
+    registry = Registry(cache, kube, controllers=False, conversion=_WithoutWebhooks(), options=options)
     try:
         await registry.start(CRDControllers(registry))
         yield TargetCluster(registry)
@@ -264,6 +265,12 @@ class TargetCluster:
         if not managers:
             self._with_managers.discard(entry.key)
 
+    async def restore_quota(self, quota: JsonObject) -> None:
+        """Put a ResourceQuota from a cluster straight into storage, with its usage."""
+        resource = self.find(quota)
+        assert resource is not None  # The core group cannot be turned off.
+        await self.restore(resource, quota)
+
     async def restore_crd(self, crd: JsonObject) -> None:
         """Put a new CRD, which is valid and established, straight into storage."""
         meta = dict(crd["metadata"])
@@ -322,7 +329,9 @@ class TargetCluster:
         if previous and not is_kubectl:
             with suppress(ObjectDecodeError):
                 previous = _without_empty_metadata(_decoded(resource, previous))
-        return kubectl_apply.updated(live, previous, manifest, kube, merge_lists=is_kubectl or bool(previous))
+        merged = kubectl_apply.updated(live, previous, manifest, kube, merge_lists=is_kubectl or bool(previous))
+        is_merge_patch = is_kubectl and deployer.annotates and not resource.info.typed
+        return mapping_at(kubectl_apply.with_rounded_changes(live, merged)) if is_merge_patch else merged
 
     async def ensure_namespace(self, name: str) -> None:
         """Create a namespace, unless it exists or its name is invalid."""

@@ -44,6 +44,20 @@ def updated(
     return result | {"metadata": {"resourceVersion": live["metadata"]["resourceVersion"]} | result["metadata"]}
 
 
+def with_rounded_changes(live: Json, new: Json) -> Json:
+    """Return the new value of a custom resource as kubectl's merge patch leaves it.
+
+    kubectl computes that patch with floating-point numbers, so the largest 64-bit integer ends up out of range.
+    """
+    if new == live:
+        return new
+    if isinstance(new, dict):
+        return {name: with_rounded_changes(mapping_at(live).get(name), value) for name, value in new.items()}
+    if isinstance(new, list):
+        return [with_rounded_changes(None, item) for item in new]
+    return int(float(new)) if isinstance(new, int) and 2**53 < abs(new) < 2**63 else new
+
+
 def patched(live: JsonObject, previous: JsonObject, manifest: JsonObject) -> JsonObject:
     """Return the ``live`` object after a JSON merge patch with the differences between two manifests.
 

@@ -42,7 +42,6 @@ class Discovery:
 
     def names(self) -> Iterator[str]:
         """Yield each API as Helm shows it to a chart: ``apps/v1``, ``apps/v1/Deployment`` and ``apps/v1/Scale``."""
-        yield from self.unavailable
         for (api_version, kind), served in self.kinds.items():
             yield api_version
             yield from (f"{api_version}/{name}" for name in (kind, *served.subresource_kinds))

@@ -23,12 +23,11 @@ from crdkit.checkers.responses import results, unknown_kinds
 from crdkit.checkers.responses.results import without_secrets
 from crdkit.checkers.validate.crd_sources.crd_cache import without_placeholder_ca
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
-from crdkit.checkers.validate.plan import Plan, Step, is_test_file
+from crdkit.checkers.validate.plan import VALIDATING_POLICY, Plan, Step, is_test_file
 from crdkit.checkers.validate.relations import definitions
 from crdkit.checkers.validate.unknown_values.secrets import is_encrypted
 
 _DEPLOYER: Final = DeployClient(Method.CLIENT_SIDE, "kubectl-client-side-apply", annotates=False)
-_VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
 
 
 class Outcome(NamedTuple):
@@ -83,7 +82,7 @@ class Applier:
             else:
                 await self._send_one(step, outcome)
         for step in plan.steps:  # Type checking needs the CRDs, which come after the policies.
-            if step.key.group_kind == _VALIDATING_POLICY and step.subject in report.objects:
+            if step.key.group_kind == VALIDATING_POLICY and step.subject in report.objects:
                 for path, message in self.cluster.policy_mistakes(report.objects[step.subject]):
                     report.findings.append(step.finding(path, f"{path}: type checking: {message}"))
         report.findings = without_secrets(report.findings, inputs)

@@ -16,16 +16,17 @@ from typing import Final
 
 from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.paths import FieldPath, scalars
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, says_rules_were_skipped
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of, says_rules_were_skipped
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.gitops import Patch
+from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.manifests.origin import Assumption
 from crdkit.checkers.manifests.renderers import other_tools
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results
-from crdkit.checkers.validate.plan import Step
+from crdkit.checkers.validate.plan import VALIDATING_POLICY, Step
 from crdkit.checkers.validate.sender import Sender
 from crdkit.checkers.validate.settings import Settings
 
@@ -74,6 +75,19 @@ def patched_errors(step: Step, result: ValidationResult, patches: Sequence[Patch
         if any(patch.may_set(field, is_missing=is_missing) and patch.may_select(step.document) for patch in patches):
             uncertain[error] = Unchecked(Reason.NEEDS_RENDERER, f"a patch may change {field}")
     return uncertain
+
+
+def parameter_errors(result: ValidationResult, inputs: Collection[ObjectKey]) -> dict[ValidationError, Unchecked]:
+    """Return the errors of those policies among the ``inputs`` whose parameters may be in a live cluster.
+
+    Such parameters are not read, because a policy can print them.
+    """
+    return {
+        error: Unchecked(Reason.NEEDS_CLUSTER, f"the parameters of the policy {name}")
+        for error in result.errors
+        if "no params found" in error.message
+        if (name := check_of(error).policy) and ObjectKey(VALIDATING_POLICY, "", name) in inputs
+    }
 
 
 def _errors(result: ValidationResult, settings: Settings) -> list[ValidationError]:

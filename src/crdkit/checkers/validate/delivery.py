@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.checkers.dry_run import kubectl_apply
@@ -35,6 +36,17 @@ def of(document: Document, chosen: DeployClient) -> DeployClient:
     if not string_at(document.value, "metadata", "name"):  # Only a create supports generateName.
         method = Method.CREATE
     return DeployClient(method, releases.FIELD_MANAGER, force_conflicts=True)
+
+
+def of_update(live: JsonObject, chosen: DeployClient) -> DeployClient:
+    """Return how a ``live`` object is updated. By default, that is with ``kubectl apply`` if kubectl has created it."""
+    managers = {string_at(entry, "manager") for entry in items_at(live, "metadata", "managedFields")}
+    is_applied = kubectl_apply.recorded(live) is not None
+    # The manager "kubectl" is that of server-side apply, which keeps an earlier annotation up to date.
+    if chosen != DEFAULT_DEPLOYER or "kubectl" in managers or not (is_applied or "kubectl-create" in managers):
+        return chosen
+    # An object without the annotation may have been created because it is too large for one.
+    return replace(chosen, method=Method.CLIENT_SIDE, annotates=is_applied)
 
 
 def _is_named_by_argo_cd(document: Document) -> bool:

@@ -7,6 +7,7 @@ HelmRelease, or a chart whose dependency was not downloaded.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from difflib import get_close_matches
@@ -74,8 +75,9 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
 
 
 def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
-    """Return the options with a cluster's APIs, and with its version and its context's namespace for charts."""
-    defaults = [f"--namespace={cluster.namespace}"] if cluster.client.namespace else []
+    """Return the options with a cluster's APIs, and with its version and Helm's default namespace for charts."""
+    namespace = os.environ.get("HELM_NAMESPACE") or cluster.client.namespace
+    defaults = [f"--namespace={namespace}"] if namespace else []
     reading = options.reading
     if not options.is_version_given:
         kube = cluster.with_optional_apis(options.kube_versions[0])

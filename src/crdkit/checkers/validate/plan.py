@@ -57,9 +57,10 @@ class Stage(enum.IntEnum):
 
 _ADMISSION: Final = "admissionregistration.k8s.io"
 _NAMESPACE: Final = GroupKind("", "Namespace")
+VALIDATING_POLICY: Final = GroupKind(_ADMISSION, "ValidatingAdmissionPolicy")
 _STAGES: Final = {
     GroupKind(_ADMISSION, "MutatingAdmissionPolicy"): Stage.POLICY,
-    GroupKind(_ADMISSION, "ValidatingAdmissionPolicy"): Stage.POLICY,
+    VALIDATING_POLICY: Stage.POLICY,
     GroupKind(_ADMISSION, "MutatingAdmissionPolicyBinding"): Stage.BINDING,
     GroupKind(_ADMISSION, "ValidatingAdmissionPolicyBinding"): Stage.BINDING,
     GroupKind("apiextensions.k8s.io", "CustomResourceDefinition"): Stage.CRD_OR_NAMESPACE,

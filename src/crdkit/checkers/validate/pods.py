@@ -104,13 +104,14 @@ class PodCheck:
         return (await self._create(workload, other_pod)).accepted
 
     def _depends_on_cluster(self, error: ValidationError, pod: JsonObject) -> bool:
-        """Return whether an error comes from an admission policy whose result the input does not determine.
+        """Return whether an error comes from a quota or a policy whose result the input does not determine.
 
-        That is so if the policy could not run, if any policy or parameter has a variable such as ``${REGISTRY}``, or if
-        the policy reads a field that admission fills in from another object, such as the pod's ``priority``.
+        An update may free some of a quota. A policy is uncertain if it could not run, if any policy or parameter has a
+        variable such as ``${REGISTRY}``, or if it reads a field that admission fills in from another object, such as
+        the pod's ``priority``.
         """
         if not check_of(error).policy:
-            return False
+            return "exceeded quota: " in error.message
         if not check_of(error).has_run:  # The policy's parameters are missing, for example.
             return True
         if any(variables.VARIABLE.search(json.encode(policy).decode()) for policy in self._policies):

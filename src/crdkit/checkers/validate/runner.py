@@ -27,19 +27,18 @@ from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_versions
+from crdkit.checkers.manifests.identity import defined_kind, served_versions
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds
 from crdkit.checkers.validate import assumptions, delivery, gate_hints
 from crdkit.checkers.validate.crd_sources import json_schemas
-from crdkit.checkers.validate.plan import Plan, Role, Step, is_test_file, missing_identity_field
+from crdkit.checkers.validate.plan import VALIDATING_POLICY, Plan, Role, Step, is_test_file, missing_identity_field
 from crdkit.checkers.validate.sender import Sender
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.unknown_values import placeholders, secrets
 
 _CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
-_VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
 
 
 class Runner:
@@ -66,7 +65,10 @@ class Runner:
 
     async def run(self, advance: Callable[[], None]) -> None:
         """Apply all steps, calling ``advance`` after each one that is checked."""
+        quotas = list(self._settings.cluster.quotas) if self._settings.cluster else []
         for index, step in enumerate(self._steps):
+            while quotas and not step.is_context:  # Storing the context must not use them up.
+                await self._cluster.restore_quota(quotas.pop())
             await self._run_step(step)
             # A step need not yield to the event loop. Yielding now and then is enough, and the interval is arbitrary.
             if index % 16 == 0:
@@ -111,6 +113,8 @@ class Runner:
             outcome = outcome._replace(result=assumptions.without_placeholder_errors(step.document, outcome.result))
         uncertain = await assumptions.uncertain_errors(prepared, outcome.result, self._sender, self._settings)
         uncertain |= assumptions.patched_errors(prepared, outcome.result, self._patches)
+        if self._settings.cluster:
+            uncertain |= assumptions.parameter_errors(outcome.result, self._sender.inputs)
         self._add_findings(prepared, outcome, uncertain, report)
         self._add_advice(prepared, outcome.result, report)
         if report is self._report and not step.document.is_approximate:
@@ -192,7 +196,7 @@ class Runner:
         if result.object is not None and self._settings.keep_objects:
             report.objects[step.subject] = result.object
         is_reported = step.role is Role.CHECKED and not self._settings.ignores(step.key.group_kind)
-        if result.object is not None and is_reported and step.key.group_kind == _VALIDATING_POLICY:
+        if result.object is not None and is_reported and step.key.group_kind == VALIDATING_POLICY:
             self._policies.append((step, result.object))
 
     def _add_advice(self, step: Step, result: ValidationResult, report: Report) -> None:

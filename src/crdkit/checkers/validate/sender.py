@@ -65,7 +65,9 @@ class Sender:
             return DEFAULT_DEPLOYER
         if release := self._release_of(step):
             return delivery.in_release(step.document, old, release, self._settings)
-        return self._settings.deployer if is_live else delivery.of(step.document, self._settings.deployer)
+        if old and is_live:
+            return delivery.of_update(old.value, self._settings.deployer)
+        return delivery.of(step.document, self._settings.deployer)
 
     def keeps_old_version(self, step: Step) -> bool:
         """Return whether a step leaves an existing object as it is. An install by Helm 4 applies even ``crds``."""

@@ -79,7 +79,7 @@ def _findings_between_objects(steps: Sequence[Step], settings: Settings) -> Iter
     yield from definitions.installed_too_early(exact, checked)
     yield from hook_order.findings(not_ignored)
     if settings.cluster:
-        yield from cluster_needs.findings(steps, checked, settings.cluster, settings.helm_option)
+        yield from cluster_needs.findings(steps, checked, settings.cluster, settings)
     for step in exact:
         if step.role is Role.EXISTING and (field := missing_identity_field(step.document.value)):
             yield step.finding(field, f"existing object ignored: {field} is missing or not a string")
@@ -90,7 +90,8 @@ def _run_batch(steps: Sequence[Step], plan: Plan, settings: Settings, advance: C
     report = Report()  # If `run` returned it, asyncio would compute its repr on exit, which is slow.
 
     async def run() -> None:
-        async with start_cluster(settings.kube) as cluster:
+        service_ranges = settings.cluster.service_ranges if settings.cluster else ()
+        async with start_cluster(settings.kube, service_ranges) as cluster:
             await Runner(cluster, steps, plan, settings, report).run(advance)
 
     limits.run_interruptibly(run())

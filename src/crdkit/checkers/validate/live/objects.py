@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from http import HTTPStatus
 from typing import Final
 from urllib.parse import quote
@@ -11,17 +11,18 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
-from crdkit.apimachinery.meta.values import mapping_at, string_at
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.validate import releases, workloads
-from crdkit.checkers.validate.live import hiding
+from crdkit.checkers.validate.live import hiding, webhooks
 from crdkit.checkers.validate.live.connection import LiveCluster
 from crdkit.checkers.validate.live.state import NAMESPACE, POD, ClusterState, service_account_of
 
 _SECRET: Final = GroupKind("", "Secret")
+_SERVICE: Final = GroupKind("", "Service")
 _ADMISSION: Final = "admissionregistration.k8s.io"
 _POLICIES: Final = ("ValidatingAdmissionPolicy", "MutatingAdmissionPolicy")
 _CLASSES: Final = {
@@ -45,8 +46,12 @@ def read(cluster: LiveCluster, inputs: Sequence[Input], state: ClusterState) -> 
     manifests = list(documents.objects(inputs))
     reader = _Reader(cluster, state)
     by_key = grouped((state.in_default_namespace(document).value for document in manifests), reader.key_of)
-    found = [*reader.versions_of(by_key), *reader.namespaces_of(by_key), *reader.policies(), *reader.classes(by_key)]
+    namespaces = {key.namespace for key in by_key} | {document.release_namespace for document in manifests}
+    found = [*reader.versions_of(by_key), *reader.namespaces(namespaces), *reader.policies(), *reader.classes(by_key)]
     reader.check_service_accounts(by_key)
+    reader.read_quotas(by_key)
+    reader.read_service_ranges(by_key)
+    reader.check_webhooks(by_key, {reader.key_of(obj): obj for obj in found})
     if any(document.origin.tool is Tool.HELM for document in manifests):
         for key in sorted(set(filter(None, map(releases.key_of, found)))):
             found += reader.revisions(key)
@@ -60,8 +65,15 @@ def _file_name(source: str, obj: JsonObject) -> str:
     return f"{source}/" + "/".join(part for part in parts if part)
 
 
+def _depends_on_ranges(service: JsonObject) -> bool:
+    """Return whether the spec of a Service is valid only with some ranges of cluster IPs."""
+    addresses = {string_at(address) for address in (service.get("clusterIP"), *items_at(service, "clusterIPs"))}
+    has_family = service.get("ipFamilies") or service.get("ipFamilyPolicy") == "RequireDualStack"
+    return bool(has_family or addresses - {"", "None"})
+
+
 class _Reader:
-    """Reads objects by kind. Each method takes the manifests of the input by their key."""
+    """Reads objects by kind. ``manifests`` are those of the input, by their key."""
 
     def __init__(self, cluster: LiveCluster, state: ClusterState) -> None:
         self._client = cluster.client
@@ -90,9 +102,9 @@ class _Reader:
                 is_secret = key.group_kind == _SECRET and not releases.is_record(live)
                 yield hiding.without_values(live, same) if is_secret else live
 
-    def namespaces_of(self, manifests: Mapping[ObjectKey, list[JsonObject]]) -> Iterator[JsonObject]:
-        """Yield the Namespaces of the manifests, with their LimitRanges."""
-        for name in sorted({key.namespace for key in manifests if not names.dns1123_label(key.namespace)}):
+    def namespaces(self, wanted: Iterable[str]) -> Iterator[JsonObject]:
+        """Yield some Namespaces, with their LimitRanges."""
+        for name in sorted(name for name in wanted if not names.dns1123_label(name)):
             key = ObjectKey(NAMESPACE, "", name)
             try:
                 namespace = self._get(key)
@@ -157,6 +169,48 @@ class _Reader:
                         self._state.absent.add(account)
                 except _Forbidden:
                     self._note(key, "its ServiceAccount")
+
+    def read_quotas(self, manifests: Mapping[ObjectKey, list[JsonObject]]) -> None:
+        """Note the ResourceQuotas in the namespaces of the manifests."""
+        for name in sorted({key.namespace for key in manifests} - {""}):
+            try:
+                quotas = self._list(GroupKind("", "ResourceQuota"), name)
+            except _Forbidden:
+                self._note(name, "ResourceQuotas")
+            else:
+                self._state.quotas.extend(quota for quota in quotas if self.key_of(quota) not in manifests)
+
+    def read_service_ranges(self, manifests: Mapping[ObjectKey, list[JsonObject]]) -> None:
+        """Note the ranges of cluster IPs, if a Service chooses its address or its family."""
+        specs = {key: mapping_at(same[-1], "spec") for key, same in manifests.items() if key.group_kind == _SERVICE}
+        choosing = [key for key, spec in specs.items() if _depends_on_ranges(spec)]
+        try:
+            ranges = self._list(GroupKind("networking.k8s.io", "ServiceCIDR")) if choosing else []
+        except _Forbidden:
+            ranges = []
+        if len(ranges) == 1:  # The in-memory server has only one range for each family.
+            self._state.service_ranges[:] = map(string_at, items_at(ranges[0], "spec", "cidrs"))
+        else:
+            for key in choosing:
+                self._note(key, "the range of cluster IPs")
+
+    def check_webhooks(
+        self, manifests: Mapping[ObjectKey, list[JsonObject]], live: Mapping[ObjectKey, JsonObject]
+    ) -> None:
+        """Note the admission webhooks that may get each manifest, given the ``live`` objects that were read."""
+        kinds = [GroupKind(_ADMISSION, f"{sort}WebhookConfiguration") for sort in ("Mutating", "Validating")]
+        try:
+            found = [webhook for kind in kinds for obj in self._list(kind) for webhook in items_at(obj, "webhooks")]
+        except _Forbidden:
+            self._note("", "webhooks")
+            return
+        for key, same in manifests.items():
+            kind = key.group_kind
+            if served := self._kinds.get((self._versions.get(kind, ""), kind.kind)):
+                versions, namespace = (same[-1], live.get(key)), live.get(ObjectKey(NAMESPACE, "", key.namespace))
+                for webhook in found:
+                    if webhooks.may_get(webhook, kind.group, served.plural, versions, namespace):
+                        self._state.webhooks.setdefault(key, []).append(string_at(webhook, "name"))
 
     def revisions(self, key: releases.ReleaseKey) -> list[JsonObject]:
         """Return the Secrets in which Helm records a release. The list is empty if the user may not read them."""

@@ -35,6 +35,12 @@ class ClusterState:
     """The Namespaces and the ServiceAccounts of Pods that the cluster lacks."""
     terminating: set[str] = field(default_factory=set)
     """The Namespaces that are being deleted."""
+    quotas: list[JsonObject] = field(default_factory=list)
+    """The ResourceQuotas that the input leaves as they are, with their usage."""
+    service_ranges: list[str] = field(default_factory=list)
+    """The range of cluster IPs of each family, if they are known."""
+    webhooks: dict[ObjectKey, list[str]] = field(default_factory=dict)
+    """The names of the webhooks that may get each object."""
     unreadable: dict[ObjectKey | str, list[str]] = field(default_factory=dict)
     """The names of what could not be read, by what it affects: an object, a namespace, or with "" everything."""
 
@@ -69,11 +75,13 @@ class ClusterState:
         if has_crd or not self._may_serve(manifest):
             return None
         if api_version in self.discovery.unavailable:
-            return Unchecked(Reason.UNREADABLE, f"the kinds of {api_version}")
+            return Unchecked(Reason.NEEDS_CLUSTER, f"the server of the APIService for {api_version} is unavailable")
         return Unchecked(Reason.UNREADABLE, f"the CRD of {kind}")
 
     def gaps(self, key: ObjectKey) -> Iterator[Unchecked]:
-        """Yield the reason why an object is checked only in part, if something that affects it could not be read."""
+        """Yield the reasons why an object is checked only in part: what could not be read, and webhooks."""
+        for name in self.webhooks.get(key, ()):
+            yield Unchecked(Reason.NEEDS_CLUSTER, f"the verdict of the webhook {name}")
         names = [name for affected in (key, key.namespace, "") for name in self.unreadable.get(affected, ())]
         if names:
             yield Unchecked(Reason.UNREADABLE, ", ".join(dict.fromkeys(names)))
