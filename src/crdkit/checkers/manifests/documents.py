@@ -27,7 +27,7 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests.lines import line_of
+from crdkit.checkers.lines import line_of
 from crdkit.checkers.manifests.origin import PLAIN, Assumption, Origin
 from crdkit.checkers.report.unchecked import Reason
 

@@ -14,7 +14,8 @@ from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests import documents, lines
+from crdkit.checkers import lines
+from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.origin import Tool
 

@@ -12,8 +12,8 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers.diff.changes import CRDChange, Verdict
 from crdkit.checkers.diff.objects import AffectedObject
 from crdkit.checkers.diff.report.entries import ReportEntry
+from crdkit.checkers.lines import schema_path
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.lines import schema_path
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 
 _ADVICE: Final = {

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.paths import METADATA, SPEC, STATUS, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.comparison import Difference, Outcome, is_empty_or_zero, is_zero
-from crdkit.checkers.manifests.lines import schema_path
+from crdkit.checkers.lines import schema_path
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.versions.tester.elements import Element, root_element

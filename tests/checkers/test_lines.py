@@ -7,8 +7,8 @@ import pytest
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
+from crdkit.checkers.lines import line_of, schema_path
 from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.lines import line_of, schema_path
 
 TEXT = b"""kind: A
 metadata:
