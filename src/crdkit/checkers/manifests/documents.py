@@ -23,6 +23,7 @@ from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.gocompat.json import JsonError
 from crdkit.apimachinery.gocompat.json_scanner import DuplicateField
 from crdkit.apimachinery.gocompat.yaml import YamlError
+from crdkit.apimachinery.gocompat.yaml.dialect import NUL_ADVICE
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -275,7 +276,8 @@ def _json_documents(text: str, file: str, reader: YamlReader) -> Iterator[ScanRe
         try:
             value, errors = json.decode_strict(source.data)
         except JsonError as error:
-            failure = DocumentSyntaxError(f"json parse error: {error}", first_line + error.line - 1)
+            advice = f" ({NUL_ADVICE})" if b"\0" in source.data else ""
+            failure = DocumentSyntaxError(f"json parse error: {error}{advice}", first_line + error.line - 1)
             # kubectl looks four bytes ahead for the start of the YAML, and gives up at the end of the file.
             is_at_end = len(text) - start < (3 if text[start - 1] == "\n" else 4)
             if count > 1 or is_at_end or isinstance(error, json.NumberError):

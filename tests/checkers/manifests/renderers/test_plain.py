@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
+
 import pytest
 
 from crdkit.checkers.manifests.origin import PLAIN
@@ -54,6 +57,16 @@ def test_file_in_a_directory_is_read_only_if_it_has_a_manifest(content: object, 
     manifests = load()
     assert (skipped(manifests), manifests.used) == (({"a.yaml": reason}, []) if reason else ({}, ["a.yaml"]))
     assert bool(manifests.inputs) == (reason is None)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be", "utf-32", "utf-32-le", "utf-32-be"])
+@pytest.mark.parametrize(
+    ("name", "text"), [("a.yaml", stream(config_map("é"))), ("a.json", json.dumps(config_map("a")))]
+)
+def test_file_in_a_directory_that_is_not_text_is_an_error(name: str, text: str, encoding: str) -> None:
+    Path(name).write_bytes(text.encode(encoding))
+    assert errors(load()) == errors(load(name))
+    assert errors(load())[name].endswith("(the file has NUL bytes: save it as UTF-8)")
 
 
 def test_named_file_is_always_read() -> None:

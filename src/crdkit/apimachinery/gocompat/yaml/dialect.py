@@ -28,6 +28,7 @@ import yaml as pyyaml
 from crdkit.apimachinery.gocompat.yaml.scalars import YamlError
 
 TOO_DEEP: Final = "yaml: exceeded max depth"
+NUL_ADVICE: Final = "the file has NUL bytes: save it as UTF-8"
 _UNKNOWN_ESCAPE: Final = "found unknown escape character"
 _ONLY_IN_LIBYAML: Final = (_UNKNOWN_ESCAPE, "found unexpected ':'")
 _NOT_ENDED: Final = (
@@ -133,7 +134,9 @@ def syntax_error(error: pyyaml.YAMLError, source: str) -> YamlError:
     """Reword a PyYAML error as Go reports it: ``yaml: line 3: ...``."""
     if isinstance(error, pyyaml.reader.ReaderError):
         line = source.count("\n", 0, max(source.find(chr(error.character)), 0)) + 1
-        return YamlError(f"yaml: {error.reason}", line)
+        result = YamlError(f"yaml: {error.reason}", line)
+        result.advice = NUL_ADVICE if "\0" in source else ""
+        return result
     assert isinstance(error, pyyaml.MarkedYAMLError)
     assert error.problem is not None
     assert error.problem_mark is not None

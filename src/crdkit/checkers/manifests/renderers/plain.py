@@ -94,7 +94,8 @@ def has_manifests(tree: Tree, path: Path) -> bool:
     """Return whether a file is meant for a cluster, in which case every document in it must be an object."""
     if path in tree.named or str(path) == documents.STDIN:
         return True
-    if not _TYPE_FIELD.search(tree.content(path)):
+    content = tree.content(path)
+    if b"\0" not in content and not _TYPE_FIELD.search(content):  # In what is not text, a search proves nothing.
         return False
     return any(_may_be_object(document) for _, document in tree.read(path))
 
