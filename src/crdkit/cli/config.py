@@ -8,8 +8,9 @@ from typing import Any, Final, TypeVar
 
 import click
 
+from crdkit.apimachinery.gocompat.yaml.dialect import COLON_ADVICE
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, read_config
+from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, Config, as_list, read_config
 from crdkit.cli import options
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
@@ -55,31 +56,41 @@ def _set_defaults(ctx: click.Context, _param: click.Parameter, path: Path | None
         return
     path = path or CONFIG_FILE
     try:
-        ctx.default_map = _defaults(ctx, read_config(path))
+        ctx.default_map, lines = _defaults(ctx.command, read_config(path))
     except ValueError as error:
         raise click.UsageError(f"{path}: {error}") from error
+    ctx.meta[options.SETTING_PLACES] = {name: f"{path}: line {line}" for name, line in lines.items()}
 
 
-def _defaults(ctx: click.Context, config: dict[str, Any]) -> dict[str, Any]:
-    command = ctx.command
-    if unknown := config.keys() - {*SHARED_KEYS, *_SECTIONS}:
-        raise ValueError(f"unknown key {min(unknown)!r}; expected one of {', '.join((*_SECTIONS, *SHARED_KEYS))}")
-    if not isinstance(section := config.get(str(command.name)) or {}, dict):
-        raise ValueError(f"expected a mapping of options for {command.name}")  # noqa: TRY004 (a fault of the file)
+def _defaults(command: click.Command, config: Config) -> tuple[dict[str, Any], dict[str, int]]:
+    """Return the values that the file has for a command, and their lines, by the name of the parameter."""
+    name, known = str(command.name), (*_SECTIONS, *SHARED_KEYS)
+    for key in config.values:
+        if key not in known:
+            raise config.error(f"unknown key {key!r}; expected one of {', '.join(known)}", key)
+    if not isinstance(section := config.values.get(name) or {}, dict):
+        raise config.error(f"expected a mapping of options for {name}", name)
     params = _parameters(command)
-    shared = {key: config[key] for key in SHARED_KEYS if key in config and key in params}
+    shared = {key: config.values[key] for key in SHARED_KEYS if key in config.values and key in params}
     if shared.get("kube-version") and not params["kube-version"].multiple:
         shared["kube-version"] = as_list(shared["kube-version"])[0]
-    defaults = {}
+    defaults, lines = {}, {}
     for key, value in (shared | section).items():
+        path = (name, key) if key in section else (key,)
         if (param := params.get(key)) is None:
-            raise ValueError(f"unknown option {key!r} for {command.name}; expected one of {', '.join(sorted(params))}")
+            raise config.error(f"unknown option {key!r} for {name}; expected one of {', '.join(sorted(params))}", *path)
         repeatable = param.multiple or param.nargs == -1
         values = as_list(value) if repeatable else [value]
-        if not all(item and isinstance(item, str) for item in values):
-            raise ValueError(f"{key} must be {'a list of strings' if repeatable else 'a single value'}")
+        for index, item in enumerate(values):
+            if item and isinstance(item, str):
+                continue
+            if not repeatable:
+                raise config.error(f"{key} must be a single value", *path)
+            advice = f" ({COLON_ADVICE})" if isinstance(item, dict) else ""
+            raise config.error(f"{key} must be a list of strings{advice}", *path, index)
         defaults[str(param.name)] = values if repeatable else value
-    return defaults
+        lines[str(param.name)] = config.line(*path)
+    return defaults, lines
 
 
 def _parameters(command: click.Command) -> dict[str, click.Parameter]:

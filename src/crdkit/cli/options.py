@@ -5,7 +5,8 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial, wraps
 from pathlib import Path
 from typing import Any, Final, TypeVar
@@ -45,6 +46,8 @@ OUTPUT_FILE: Final = _OutputFile(dir_okay=False, readable=False)
 """The type of a file name that need not exist yet."""
 DIRECTORY: Final = click.Path(file_okay=False, path_type=Path)
 _GENERAL: Final = "Options"
+SETTING_PLACES: Final = "crdkit.setting_places"
+"""The key in a context's ``meta`` for the file and the line of each configured value, by the name of its parameter."""
 SHORT_HELP: Final = "crdkit.short_help"
 """The key in ``ctx.meta`` that says whether the user has asked for help with ``-h``."""
 
@@ -72,6 +75,20 @@ def combine(*decorators: Callable[..., Any]) -> Callable[[_Command], _Command]:
     return add
 
 
+@contextmanager
+def _locating_settings(ctx: click.Context) -> Iterator[None]:
+    """Add the file and the line to the error about an invalid value, if that is from the configuration file."""
+    try:
+        yield
+    except click.BadParameter as error:
+        for param in ctx.command.params:
+            place = ctx.meta.get(SETTING_PLACES, {}).get(param.name)
+            is_configured = ctx.get_parameter_source(str(param.name)) is click.core.ParameterSource.DEFAULT_MAP
+            if place and is_configured and (param is error.param or error.param_hint in param.opts):
+                raise click.UsageError(f"{place}: {error.format_message()}") from error
+        raise
+
+
 class Command(click.Command):
     """A command whose ``--help`` lists each `ListedOption` under its heading.
 
@@ -85,10 +102,16 @@ class Command(click.Command):
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse the arguments. click 8.1 ignores the configuration file for a list of positional arguments."""
         ctx.meta[SHORT_HELP] = "-h" in args
-        remaining = super().parse_args(ctx, args)
+        with _locating_settings(ctx):
+            remaining = super().parse_args(ctx, args)
         if ctx.default_map and ctx.params.get("paths") == ():
             ctx.params["paths"] = tuple(ctx.default_map.get("paths", ()))
         return remaining
+
+    def invoke(self, ctx: click.Context) -> Any:
+        """Run the command, which parses some values itself."""
+        with _locating_settings(ctx):
+            return super().invoke(ctx)
 
     def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the help, with the examples before the long list of options."""

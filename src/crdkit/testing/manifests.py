@@ -53,7 +53,7 @@ def read_options(kube: KubeVersion, overrides: Mapping[str, Any]) -> options.Rea
     if unknown := overrides.keys() - set(options.SHARED_KEYS):
         raise ManifestError(f"unknown option {min(unknown)!r}")
     try:
-        config = options.read_config(options.CONFIG_FILE) if options.CONFIG_FILE.exists() else {}
+        config = options.read_config(options.CONFIG_FILE).values if options.CONFIG_FILE.exists() else {}
         reading = options.ReadOptions.from_config(config | dict(overrides), kube)
     except ValueError as error:
         raise ManifestError(f"{options.CONFIG_FILE}: {error}") from None

@@ -13,7 +13,7 @@ from tests.support.checkers.repository import write
 
 def read(text: str) -> dict[str, object]:
     write({"config.yaml": text})
-    return read_config(Path("config.yaml"))
+    return read_config(Path("config.yaml")).values
 
 
 def test_options_come_from_lists_single_values_and_mappings() -> None:

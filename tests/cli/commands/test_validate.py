@@ -170,6 +170,35 @@ def test_bad_configuration_is_rejected(content: str, message: str) -> None:
     assert (result.exit_code, message in result.stderr) == (2, True)
 
 
+@pytest.mark.parametrize(
+    ("content", "line", "message"),
+    [
+        ("validate:\n  against: cluster:", 3, "quote a value that ends with ':'"),
+        ("validate:\n  against:\n  - a\n  - cluster:", 5, "must be a list of strings (quote a value"),
+        ("crds: [cluster:]", 2, "must be a list of strings (quote a value"),
+        ("valdate: {}", 2, "unknown key"),
+        ("validate: a", 2, "expected a mapping"),
+        ("validate:\n  crd: a", 3, "unknown option"),
+        ("validate:\n  output:\n  - json", 3, "must be a single value"),
+        ("lint:\n  helm-option:\n  - --no-hooks\n  - --post-renderer=a", 5, "takes only"),
+        ("jobs: 1\nvalidate:\n  jobs: many", 4, "not a valid integer"),
+        ("kube-version: new", 2, "--kube-version"),
+        ("feature-gates: A=maybe", 2, "--feature-gates"),
+    ],
+)
+def test_error_about_a_setting_names_its_line(content: str, line: int, message: str) -> None:
+    write({"config.yaml": f"render: true\n{content}\n"})
+    result = crdkit("validate", "crds", "--config", "config.yaml")
+    assert result.exit_code == 2
+    assert message in result.stderr.partition(f"config.yaml: line {line}: ")[2], result.stderr
+
+
+def test_invalid_option_is_not_blamed_on_the_setting_that_it_overrides() -> None:
+    write({"config.yaml": "jobs: 1"})
+    result = crdkit("validate", "crds", "--config", "config.yaml", "--jobs=many")
+    assert (result.exit_code, "config.yaml" in result.stderr) == (2, False)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("field", ["apiVersion", "kind", "metadata.name"])
 def test_warns_about_an_existing_object_without_an_identity(field):

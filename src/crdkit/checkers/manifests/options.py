@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import field
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import yaml
 
 from crdkit.apimachinery.gocompat.yaml import dialect
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.checkers.lines import line_of
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.exclusions import Exclusions
 
@@ -129,8 +131,23 @@ class ReadOptions:
         return cls(kube=kube, **{key.replace("-", "_"): value for key, value in given.items()})
 
 
-def read_config(path: Path) -> dict[str, Any]:
-    """Return the shared options and the commands' sections of a configuration file, with all scalars as strings.
+class Config(NamedTuple):
+    """A configuration file. ``values`` has the shared options and the commands' sections, with scalars as strings."""
+
+    values: dict[str, Any]
+    node: Any
+
+    def line(self, *path: str | int) -> int:
+        """Return the 1-based line of a key or a list item."""
+        return line_of(self.node, FieldPath(path)) + 1
+
+    def error(self, message: str, *path: str | int) -> ValueError:
+        """Return an error that names the line of a key or a list item."""
+        return ValueError(f"line {self.line(*path)}: {message}")
+
+
+def read_config(path: Path) -> Config:
+    """Read a configuration file.
 
     Raises `ValueError` if the file is unreadable or malformed, or passes an unsafe flag to a renderer.
     """
@@ -138,25 +155,28 @@ def read_config(path: Path) -> dict[str, Any]:
         files.Checkout.around(path).check(path)
         text = documents.manifest_text(documents.read_bytes(str(path)))
         # BaseLoader leaves scalars as strings, so that version 1.40 does not become 1.4.
-        config = yaml.load(text, yaml.BaseLoader) or {}  # noqa: S506
+        config = Config(yaml.load(text, yaml.BaseLoader) or {}, yaml.compose(text, yaml.BaseLoader))  # noqa: S506
     except yaml.YAMLError as error:
         failure = dialect.syntax_error(error, text.decode(errors="replace"))
         raise ValueError(f"line {failure.line}: {failure.explanation}") from error
     except (OSError, OverflowError, RecursionError, documents.NoInput) as error:
         raise ValueError(str(error)) from error
-    if not isinstance(config, dict):
-        raise ValueError("expected a mapping of options and command names")  # noqa: TRY004 (a fault of the file)
-    for section in (config, *(value for value in config.values() if isinstance(value, dict))):
-        for key, safe in _SAFE_FLAGS.items():
-            _check_flags(key, as_list(section.get(key, [])), safe)
+    if not isinstance(config.values, dict):
+        raise config.error("expected a mapping of options and command names")
+    _check_flags(config, config.values)
+    for name, section in config.values.items():
+        if isinstance(section, dict):
+            _check_flags(config, section, name)
     return config
 
 
-def _check_flags(key: str, flags: Iterable[Any], safe: tuple[str, ...]) -> None:
-    for flag in flags:
-        if not isinstance(flag, str) or flag.partition("=")[0] not in safe:
-            allowed = ", ".join(safe)
-            raise ValueError(f"{key} takes only {allowed}, with any value after '='; give others on the command line")
+def _check_flags(config: Config, section: Mapping[str, Any], *path: str) -> None:
+    for key, safe in _SAFE_FLAGS.items():
+        for index, flag in enumerate(as_list(section.get(key, []))):
+            if not isinstance(flag, str) or flag.partition("=")[0] not in safe:
+                advice = dialect.COLON_ADVICE if isinstance(flag, dict) else "give others on the command line"
+                message = f"{key} takes only {', '.join(safe)}, with any value after '='; {advice}"
+                raise config.error(message, *path, key, index)
 
 
 def as_list(value: Any) -> list[Any]:

@@ -29,6 +29,7 @@ from crdkit.apimachinery.gocompat.yaml.scalars import YamlError
 
 TOO_DEEP: Final = "yaml: exceeded max depth"
 NUL_ADVICE: Final = "the file has NUL bytes: save it as UTF-8"
+COLON_ADVICE: Final = "quote a value that ends with ':' or has ': '"
 _UNKNOWN_ESCAPE: Final = "found unknown escape character"
 _ONLY_IN_LIBYAML: Final = (_UNKNOWN_ESCAPE, "found unexpected ':'")
 _NOT_ENDED: Final = (
@@ -161,6 +162,8 @@ def _advice(source: str, problem: str, mark: Any) -> str:
         )
     if ":\u00a0" in "".join([*before[-1:], line]):
         return "a colon is followed by a no-break space"
+    if problem.startswith("mapping values are not allowed") and ": " in line[: mark.column]:
+        return COLON_ADVICE
     return "a byte order mark inside a file is read as text" if "\ufeff" in source else ""
 
 
