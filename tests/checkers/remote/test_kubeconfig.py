@@ -130,3 +130,42 @@ def test_first_kubeconfig_wins_when_merging(tmp_path):
         load_context(paths, "z")
     with pytest.raises(ConfigError, match="the kubeconfig has no current context"):
         load_context(paths[:1])
+
+
+KUBECONFIG = """\
+current-context: x
+contexts:
+- name: x
+  context:
+    cluster: c
+    user: u
+    namespace: shop
+clusters:
+- {name: c, cluster: {server: "https://a"}}
+users:
+- name: u
+  user:
+    as-groups:
+    - a
+    - b
+"""
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "error"),
+    [
+        ("shop", "123", "7: namespace must be a string"),
+        ("shop", "no", "7: namespace must be a string"),
+        ("context: x", "context: 1", "1: current-context must be a string"),
+        ("name: u", "name: 1", "11: name must be a string"),
+        ("- b", "- 1", "15: as-groups must be a list of strings"),
+        ("users:", "- a\nusers:", "10: clusters[1] must be a map"),
+        (KUBECONFIG, "# a\n- b", "2: a kubeconfig must be a map"),
+    ],
+)
+def test_value_of_the_wrong_type_is_reported_with_its_file_and_line(tmp_path, old, new, error):
+    (tmp_path / "empty").touch()
+    (tmp_path / "config").write_text(KUBECONFIG.replace(old, new))
+    with pytest.raises(ConfigError) as raised:
+        load_context([tmp_path / "empty", tmp_path / "config"])
+    assert str(raised.value) == f"cannot read {tmp_path / 'config'}:{error}"

@@ -7,16 +7,18 @@ from __future__ import annotations
 
 import base64
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.gocompat.yaml import YamlError
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apiserver.directories import home_directory
+from crdkit.checkers.lines import line_of
 
 SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 _EXEC_GROUP: Final = "client.authentication.k8s.io"
@@ -93,32 +95,43 @@ class Context:
 
 
 class _Settings:
-    """A map in a kubeconfig file in ``directory``. The methods raise `TypeError` for a value of the wrong type."""
+    """The map at ``field`` in a kubeconfig ``file``. A value of the wrong type raises `ConfigError`, with its line."""
 
-    def __init__(self, values: Json, directory: Path) -> None:
-        if not isinstance(values or {}, dict):
-            raise TypeError("an entry is not a map")
+    def __init__(self, values: Json, file: Path, source: str = "", field: FieldPath = ROOT) -> None:
+        self.file = file
+        self.directory = file.absolute().parent
+        self._source = source
+        self._field = field
+        if not isinstance(values, dict | None):
+            raise self._error(f"{field or 'a kubeconfig'} must be a map", field)
         self.values: JsonObject = values or {}
-        self.directory = directory
+
+    def _error(self, message: str, field: FieldPath) -> ConfigError:
+        line = line_of(yaml.Document(None, [], self._source).node, field) + 1
+        return ConfigError(f"cannot read {self.file}:{line}: {message}")
 
     def get(self, key: str, type_: type = str) -> Json:
         """Return a setting, or the empty value of its type."""
-        value = self.values.get(key) or type_()
+        value = self.values.get(key)
+        if value is None:
+            return type_()
         if not isinstance(value, type_):
-            raise TypeError(f"{key} must be {_TYPE_NAMES[type_]}")
+            raise self._error(f"{key} must be {_TYPE_NAMES[type_]}", self._field / key)
         return value
 
     def strings(self, key: str) -> list[str]:
         values: list[str] = self.get(key, list)
-        if not all(isinstance(value, str) for value in values):
-            raise TypeError(f"{key} must be a list of strings")
+        for index, value in enumerate(self.get(key, list)):
+            if not isinstance(value, str):
+                raise self._error(f"{key} must be a list of strings", self._field / key / index)
         return values
 
     def section(self, key: str) -> _Settings:
-        return _Settings(self.get(key, dict), self.directory)
+        return _Settings(self.get(key, dict), self.file, self._source, self._field / key)
 
     def entries(self, key: str) -> list[_Settings]:
-        return [_Settings(entry, self.directory) for entry in self.get(key, list)]
+        entries = enumerate(self.get(key, list))
+        return [_Settings(entry, self.file, self._source, self._field / key / index) for index, entry in entries]
 
     def path(self, key: str) -> Path | None:
         return self.directory / self.get(key) if self.get(key) else None
@@ -168,8 +181,8 @@ def load_context(
     A credential plugin runs in the working directory only if that ``is_directory_trusted``, and otherwise in the root
     directory. A version manager or Python would take code from an untrusted checkout.
     """
-    files = {path.absolute(): _parse(path) for path in paths}
-    name = context_name or next(filter(None, (file.get("current-context") for file in files.values())), None)
+    files = [_parse(path) for path in paths]
+    name = context_name or next(filter(None, (file.get("current-context") for file in files)), None)
     if not name:
         raise ConfigError("the kubeconfig has no current context; select one with --context")
     try:
@@ -181,7 +194,7 @@ def load_context(
         # As kubectl, send no credentials that the network could read.
         is_encrypted = cluster.server.lower().startswith("https://")
         return Context(name, cluster, user if is_encrypted else _ANONYMOUS, _impersonation(settings), namespace)
-    except (TypeError, ValueError) as error:
+    except ValueError as error:
         raise ConfigError(f"cannot use context {name!r}: {error}") from error
 
 
@@ -200,7 +213,7 @@ def _pod_context() -> Context:
     if (SERVICE_ACCOUNT / "ca.crt").exists():
         settings["certificate-authority"] = "ca.crt"
     user = replace(_ANONYMOUS, token_file=SERVICE_ACCOUNT / "token")
-    cluster = _cluster(_Settings(settings, SERVICE_ACCOUNT))
+    cluster = _cluster(_Settings(settings, SERVICE_ACCOUNT / "config"))
     return Context("in-cluster", cluster, user, Impersonation("", "", [], {}), _pod_namespace())
 
 
@@ -219,24 +232,20 @@ def read_file(path: Path) -> bytes:
         raise ConfigError(f"cannot read {path}: {error.strerror}") from error
 
 
-def _parse(path: Path) -> JsonObject:
+def _parse(path: Path) -> _Settings:
     try:
-        config = yaml.decode(read_file(path))[0] or {}
+        document = yaml.read(read_file(path))
     except YamlError as error:
         raise ConfigError(f"cannot read {path}:{error.line or 1}: {error.explanation}") from error
-    if not isinstance(config, dict):
-        raise ConfigError(f"{path} is not a kubeconfig")
-    return config
+    return _Settings(document.value, path, document.source)
 
 
-def _find(files: Mapping[Path, JsonObject], kind: str, name: str) -> _Settings:
+def _find(files: Sequence[_Settings], kind: str, name: str) -> _Settings:
     """Look up a ``cluster``, ``user`` or ``context`` by name. The first file that has it wins."""
-    for path, file in files.items():
-        entries = [
-            entry for entry in _Settings(file, path.parent).entries(f"{kind}s") if entry.values.get("name") == name
-        ]
+    for file in files:
+        entries = [entry for entry in file.entries(f"{kind}s") if entry.get("name") == name]
         if len(entries) > 1:  # kubectl does not choose one either.
-            raise ConfigError(f"{path} has several {kind}s named {name!r}")
+            raise ConfigError(f"{file.file} has several {kind}s named {name!r}")
         if entries:
             return entries[0].section(kind)
     raise ConfigError(f"the kubeconfig has no {kind} named {name!r}")
