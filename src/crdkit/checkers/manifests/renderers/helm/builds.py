@@ -18,6 +18,7 @@ from crdkit.checkers.manifests.renderers import other_tools, programs
 from crdkit.checkers.manifests.renderers.build import Build, Output, at_first_line
 from crdkit.checkers.manifests.renderers.helm import alternatives, flags, schemas, template, value_files
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart
+from crdkit.checkers.manifests.renderers.helm.failures import MalformedValues
 from crdkit.checkers.manifests.renderers.helm.rendering import HelmRun, Release
 from crdkit.checkers.manifests.renderers.helm.value_files import ValueSet
 from crdkit.checkers.manifests.tree import RenderedChart, Tree
@@ -54,9 +55,11 @@ class ChartBuild(Build):
 
     @override
     def locate_error(self, tree: Tree, error: DocumentError) -> Input:
-        """Attribute a failure to the chart's Chart.yaml, and name the value files with which it occurred."""
+        """Attribute a failure to a malformed value file or else to Chart.yaml, and name the build's value files."""
         names = self.origin.overlay.variant
         message = f"with {names}: {error}" if names else str(error)
+        if isinstance(error, MalformedValues):
+            return Input(error.file, DocumentError(message, error.line))
         if isinstance(error, ProgramError) and error.stderr:
             message += " (if it needs options, use --helm-values or --helm-option)"
         return Input(tree.name(self.file), DocumentError(message, 1))

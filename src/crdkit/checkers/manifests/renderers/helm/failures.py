@@ -8,13 +8,18 @@ alternative. Helm's messages are compared with each other, and not interpreted.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
-from typing import Final, NamedTuple
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import Any, Final, NamedTuple
+
+from typing_extensions import override
 
 from crdkit.checkers.manifests.documents import Document, ProgramError
-from crdkit.checkers.manifests.renderers.helm import alternatives
+from crdkit.checkers.manifests.renderers.build import CertainFailure
+from crdkit.checkers.manifests.renderers.helm import alternatives, value_files
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, MissingDependencies
-from crdkit.checkers.manifests.renderers.helm.template import Command
+from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart
+from crdkit.checkers.manifests.renderers.helm.template import Command, Values
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Unchecked
 
@@ -23,6 +28,18 @@ _LIST_ITEM: Final = re.compile(r"^- .*+(?>\n ++.*+)*+", re.MULTILINE)
 _GROUP_OF_ITEMS: Final = re.compile(r"- at '[^'\n]*+': validation failed\n")
 _POSITION: Final = re.compile(r"(?<![\w./-])([\w./-]++:[0-9]++):[0-9]++")
 """The name of a template with a line, and then a column."""
+
+
+class MalformedValues(CertainFailure):
+    """Helm cannot parse the value file with the name ``file``."""
+
+    def __init__(self, message: str, line: int, file: str) -> None:
+        super().__init__(message, line)
+        self.file = file
+
+    @override
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (str(self), self.line, self.file)
 
 
 class Explanation(NamedTuple):
@@ -53,6 +70,30 @@ def explain(failure: ProgramError, candidates: Iterable[Alternative], tree: Tree
         if not remaining and explanation is None:
             explanation = Explanation(cause)
     return explanation
+
+
+def parse_failure(failure: ProgramError, command: Command, chart: Chart, tree: Tree) -> CertainFailure | None:
+    """Return the error to report if Helm cannot even parse a chart and its values.
+
+    Helm may accept a value file that crdkit finds malformed, so one is the cause only if the failure needs it.
+    """
+    parsing = alternatives.only_parsed(command)
+    if not (found := problems(parsing.try_run(tree))):
+        return None
+    for values, without in _without_each_value_file(parsing, chart, tree):
+        if values.error_line and problems(without.try_run(tree)) != found:
+            message = f"{failure} ({values.advice})" if values.advice else str(failure)
+            return MalformedValues(message, values.error_line, values.name)
+    return CertainFailure(str(failure), 1)
+
+
+def _without_each_value_file(command: Command, chart: Chart, tree: Tree) -> Iterator[tuple[Values, Command]]:
+    """Yield each given value file, and the defaults in the chart's directory, with the command that lacks them."""
+    for values in command.values:
+        yield values, replace(command, values=[other for other in command.values if other != values])
+    for name, content in command.package.items():
+        if name.rpartition("/")[2] == VALUES and (file := chart.directory / name) in chart.files:
+            yield value_files.parse(content, tree.name(file)), command.with_files({name: b""})
 
 
 def is_unknown_key(failure: ProgramError, command: Command, tree: Tree) -> bool:

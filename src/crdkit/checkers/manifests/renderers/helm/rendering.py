@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.documents import Document, ProgramError
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
 from crdkit.checkers.manifests.origin import Assumption, Tool
-from crdkit.checkers.manifests.renderers.build import CertainFailure, Output
+from crdkit.checkers.manifests.renderers.build import Output
 from crdkit.checkers.manifests.renderers.helm import (
     alternatives,
     capabilities,
@@ -131,9 +131,8 @@ class HelmRun:
                 return unvalidated
             command = unvalidated
             failure = result
-        if failures.problems(alternatives.only_parsed(command).try_run(self._tree)):
-            advice = [values.advice for values in command.values if values.advice]
-            raise CertainFailure("; ".join([str(failure), *advice]), 1)
+        if certain := failures.parse_failure(failure, command, self._chart, self._tree):
+            raise certain
         if self._missing:
             return self._without_dependencies(command, failure, self._missing)
         return self._first_accepted_alternative(command, failure, self._unknown_input)

@@ -44,9 +44,10 @@ class Values(NamedTuple):
     name: str
     content: bytes
     documents: Sequence[Document]
-    is_malformed: bool = False
+    error_line: int = 0
+    """The first line at which the file is malformed, or 0."""
     advice: str = ""
-    """The line and the probable cause of a syntax error, which Helm's message may lack."""
+    """The probable cause of that error, which Helm's message may lack."""
 
     @classmethod
     def of(cls, values: JsonObject) -> Values:

@@ -71,7 +71,7 @@ def _has_values(tree: Tree, chart: Chart, path: Path) -> bool:
         values = _read_values(tree, path, chart.checkout)
     except NoInput:
         return b"{{" not in tree.content(path)  # Its build reports the error.
-    if values.is_malformed:
+    if values.error_line:
         return b"{{" not in values.content
     return not any("sops" in document.value or "$schema" in document.value for document in values.documents)
 
@@ -129,20 +129,20 @@ def parse(content: bytes, file: str) -> Values:
     Helm decides whether the file is valid. Its releases differ, for example in whether they read a second document.
     """
     found = []
-    is_malformed = False
-    advice = ""
+    errors = []
     for part, first_line in documents.split(yaml.to_utf8(content)):
         try:
             value = documents.read_yaml(documents.with_line_feeds(part))[0]
         except yaml.YamlError as error:
-            if error.advice and not is_malformed:
-                advice = f"{file}:{first_line + error.line - 1}: {error.advice}"
-            is_malformed = True
+            errors.append((first_line + max(error.line - 1, 0), error.advice))
             continue
-        is_malformed |= not isinstance(value, dict | None)
-        if value and isinstance(value, dict):
-            found.append(Document(file, value, DocumentText(part, first_line)))
-    return Values(file, content, found, is_malformed, advice)
+        document = Document(file, value, DocumentText(part, first_line))
+        if not isinstance(value, dict | None):
+            errors.append((document.line(), ""))
+        elif value:
+            found.append(document)
+    error_line, advice = errors[0] if errors else (0, "")
+    return Values(file, content, found, error_line, advice)
 
 
 @once_per_tree  # Several charts can use the same URL.
