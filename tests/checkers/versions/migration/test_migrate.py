@@ -192,3 +192,43 @@ def test_unreachable_server(tmp_path):
     result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
     assert result.exit_code == 2
     assert result.stderr.startswith("crdkit: cannot reach https://127.0.0.1:1: ")
+
+
+def stored_crd(**spec: Json) -> Json:
+    return crd("v1", **spec) | {"status": {"acceptedNames": {"plural": "kilns"}, "storedVersions": ["v1"]}}
+
+
+@pytest.mark.parametrize("names", [[NAME], []])
+@pytest.mark.parametrize(
+    ("response", "problem"),
+    [
+        ({"metadata": {"name": NAME}, "spec": {"versions": None}}, "exactly one storage version"),
+        ({"metadata": {"name": NAME}}, "exactly one storage version"),
+        (stored_crd(versions="v1"), "cannot unmarshal string"),
+        (stored_crd(versions=[None]), "lacks name, served or storage"),
+        (stored_crd(names=None), "it has no spec.names.plural"),
+        (crd("v1"), "it has no status.acceptedNames.plural"),
+        (crd("v1") | {"status": {"acceptedNames": {"plural": "kilns"}}}, "it has no status.storedVersions"),
+    ],
+)
+def test_malformed_crd_is_an_error(tmp_path, monkeypatch, names, response, problem):
+    monkeypatch.setattr(client.Client, "call", lambda *_: response if names else {"items": [response]})
+    path = write_kubeconfig(tmp_path, {"server": "https://127.0.0.1:1"})
+    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path), *names])
+    assert result.exit_code == 2
+    assert result.stderr.startswith(f"crdkit: unexpected response for {NAME}: ")
+    assert problem in result.stderr
+
+
+def test_listed_object_without_a_uid_is_an_error(server, monkeypatch):
+    server.apply(crd("v1"))
+    monkeypatch.setattr(client.Client, "list", lambda *_: [{"metadata": {"name": "a"}}])
+    code, _, stderr = run(server, NAME)
+    assert (code, "unexpected response for a: it has no metadata.uid" in stderr) == (1, True)
+
+
+def test_stored_version_that_the_crd_does_not_have(server, api):
+    server.apply(crd("v1"))
+    path = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}/status"
+    api.call("PATCH", path, {"status": {"storedVersions": ["v0", "v1"]}}, content_type="application/merge-patch+json")
+    assert run(server, "--dry-run", NAME) == (0, f"{NAME}: 0 objects, stored as v0, v1, to be stored as v1\n", "")

@@ -21,7 +21,7 @@ from functools import cached_property
 from http import HTTPStatus
 from typing import Final, NamedTuple, TypeVar
 
-from crdkit.apiextensions.crd import versions
+from crdkit.apiextensions.crd import decoding, versions
 from crdkit.apiextensions.crd.defaulting import storage_versions
 from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema import structural
@@ -30,6 +30,8 @@ from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at, string_at, value_at
+from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.kinds import storage_version_hash
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.delete_options import IGNORE_READ_ERRORS
@@ -103,8 +105,37 @@ def needs_migration(crd: JsonObject) -> bool:
 def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
     """Return the named CRDs, or all that need migration if ``names`` is empty. Raises `ApiError`."""
     if names:
-        return [client.call("GET", f"{_CRDS}/{name}") for name in names]
-    return [crd for crd in client.list(_CRDS) if needs_migration(crd) or _names_unserved_version(client, crd)]
+        return [_checked(client.call("GET", f"{_CRDS}/{name}")) for name in names]
+    crds = map(_checked, client.list(_CRDS))
+    return [crd for crd in crds if needs_migration(crd) or _names_unserved_version(client, crd)]
+
+
+def _checked(crd: JsonObject) -> JsonObject:
+    """Return a CRD from a response. Raises `ApiError` if an API server would not have sent it."""
+    try:
+        decoding.decode(crd, kube=max(SUPPORTED))
+    except decoding.DecodeError as error:
+        raise _unexpected(crd, str(error)) from error
+    entries = items_at(crd, "spec", "versions")
+    if any(value_at(entry, key) is None for entry in entries for key in ("name", "served", "storage")):
+        raise _unexpected(crd, "an item of spec.versions lacks name, served or storage")
+    if sum(entry["storage"] for entry in entries) != 1:
+        raise _unexpected(crd, "spec.versions does not have exactly one storage version")
+    _require(crd, "spec.group", "spec.names.plural", "spec.names.kind", "status.acceptedNames.plural")
+    if not _stored_versions(crd):
+        raise _unexpected(crd, "it has no status.storedVersions")
+    return crd
+
+
+def _require(obj: JsonObject, *fields: str) -> None:
+    """Raise `ApiError` unless an object from a response has a string at each of some dotted paths."""
+    for path in fields:
+        if not isinstance(value_at(obj, *path.split(".")), str):
+            raise _unexpected(obj, f"it has no {path}")
+
+
+def _unexpected(obj: JsonObject, problem: str) -> ApiError:
+    return ApiError(HTTPStatus.OK, f"unexpected response for {string_at(obj, 'metadata', 'name')}: {problem}", {})
 
 
 def _names_unserved_version(client: Client, crd: JsonObject) -> bool:
@@ -145,10 +176,10 @@ def _discovery_mismatch(client: Client, crd: JsonObject) -> str:
     expected = names["plural"], storage_version_hash(group, storage_version(crd), names["kind"]) if is_served else None
     for version in _served_versions(crd):
         try:
-            resources = client.call("GET", f"/apis/{group}/{version}").get("resources") or ()
+            resources = items_at(client.call("GET", f"/apis/{group}/{version}"), "resources")
         except ApiError as error:
             return str(error)
-        if expected not in [(resource["name"], resource.get("storageVersionHash")) for resource in resources]:
+        if expected not in [(value_at(item, "name"), value_at(item, "storageVersionHash")) for item in resources]:
             return f"the discovery of {group}/{version} does not match the CRD"
     return ""
 
@@ -175,6 +206,7 @@ def predict_losses(crd: JsonObject) -> list[str]:
     return [
         f"{format_path(path)} would be lost: it is in {source} but not in {target}"
         for source in _stored_versions(crd)
+        if source in schemas  # A client can write any name to the status.
         for target in targets
         for path in find_pruned_fields(schemas[source], schemas[target])
     ]
@@ -408,6 +440,7 @@ def _in_parallel(
 
 
 def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
+    _require(obj, "metadata.uid", "metadata.resourceVersion")
     meta = obj["metadata"]
     others = frozenset(entry_versions(obj) - {storage_version(crd), _write_version(crd)})
     return ObjectReference(meta.get("namespace", ""), meta["name"], meta["uid"], meta["resourceVersion"], others)
@@ -457,12 +490,14 @@ def _trim_stored_versions(client: Client, crd: JsonObject) -> list[str]:
     path = f"{_CRDS}/{crd['metadata']['name']}"
     status = {"storedVersions": [storage_version(crd)]}
     try:
-        current = client.call("GET", path)["metadata"]
+        latest = client.call("GET", path)
+        _require(latest, "metadata.resourceVersion")
+        current = latest["metadata"]
         # A CRD that was deleted and created again can have the same generation.
         if any(current.get(key) != crd["metadata"].get(key) for key in ("uid", "generation")):
             return ["the CRD was modified during the migration; storedVersions is unchanged"]
         patch = {"metadata": {"resourceVersion": current["resourceVersion"]}, "status": status}
-        stored = _stored_versions(client.call("PATCH", f"{path}/status", patch, content_type=MERGE_PATCH))
+        stored = _stored_versions(_checked(client.call("PATCH", f"{path}/status", patch, content_type=MERGE_PATCH)))
     except ApiError as error:
         return [str(error)]
     return [] if stored == status["storedVersions"] else [f"the server has kept storedVersions as {', '.join(stored)}"]
