@@ -28,6 +28,8 @@ import yaml as pyyaml
 from crdkit.apimachinery.gocompat.yaml.scalars import YamlError
 
 TOO_DEEP: Final = "yaml: exceeded max depth"
+NUL_ADVICE: Final = "the file has NUL bytes: save it as UTF-8"
+COLON_ADVICE: Final = "quote a value that ends with ':' or has ': '"
 _UNKNOWN_ESCAPE: Final = "found unknown escape character"
 _ONLY_IN_LIBYAML: Final = (_UNKNOWN_ESCAPE, "found unexpected ':'")
 _NOT_ENDED: Final = (
@@ -133,7 +135,9 @@ def syntax_error(error: pyyaml.YAMLError, source: str) -> YamlError:
     """Reword a PyYAML error as Go reports it: ``yaml: line 3: ...``."""
     if isinstance(error, pyyaml.reader.ReaderError):
         line = source.count("\n", 0, max(source.find(chr(error.character)), 0)) + 1
-        return YamlError(f"yaml: {error.reason}", line)
+        result = YamlError(f"yaml: {error.reason}", line)
+        result.advice = NUL_ADVICE if "\0" in source else ""
+        return result
     assert isinstance(error, pyyaml.MarkedYAMLError)
     assert error.problem is not None
     assert error.problem_mark is not None
@@ -158,6 +162,8 @@ def _advice(source: str, problem: str, mark: Any) -> str:
         )
     if ":\u00a0" in "".join([*before[-1:], line]):
         return "a colon is followed by a no-break space"
+    if problem.startswith("mapping values are not allowed") and ": " in line[: mark.column]:
+        return COLON_ADVICE
     return "a byte order mark inside a file is read as text" if "\ufeff" in source else ""
 
 
