@@ -13,8 +13,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 _FORBIDDEN: Final = re.compile(r'is forbidden: User "[^"]*" cannot |attempting to grant RBAC permissions')
-_BEYOND_DRY_RUN: Final = "its pods cannot be created"
-"""crdkit also tries a workload's first pod, which a real server's dry run does not."""
+_POD_REJECTED: Final = "its pods cannot be created"
 
 
 class Verdict(NamedTuple):
@@ -22,6 +21,8 @@ class Verdict(NamedTuple):
 
     error: str = ""
     is_unchecked: bool = False
+    rejects_pod: bool = False
+    """Whether crdkit rejects a workload's first pod, which a real server's dry run does not try."""
 
 
 @dataclass
@@ -35,7 +36,7 @@ class Tally:
         """Compare two verdicts. crdkit does not check the user's rights, but must say what it could not read."""
         if _FORBIDDEN.search(real.error):
             sort = "unchecked" if ours.is_unchecked or ours.error else "false pass"
-        elif bool(real.error) == bool(ours.error):
+        elif bool(real.error) == bool(ours.error) or (real.error and ours.rejects_pod):
             sort = "both reject" if real.error else "both accept"
         elif real.error:
             sort = "unchecked" if ours.is_unchecked else "false pass"
@@ -91,7 +92,8 @@ class Programs:
             return dict.fromkeys(paths, Verdict(process.stderr))
         report = json.loads(process.stdout)
         errors = [entry for entry in report["findings"] if entry["severity"] == "error"]
-        errors = [entry for entry in errors if _BEYOND_DRY_RUN not in entry["message"]]
+        with_pod_errors = {self._given(entry["file"], paths) for entry in errors if _POD_REJECTED in entry["message"]}
+        errors = [entry for entry in errors if _POD_REJECTED not in entry["message"]]
         messages = {self._given(entry["file"], paths): entry["message"] for entry in errors}
         # A chart has several reasons, and one for its README must not hide the others.
         unchecked = sorted(report["unchecked"], key=lambda entry: not entry["reason"].startswith("no objects"))
@@ -102,7 +104,8 @@ class Programs:
             if has_no_objects and path not in messages and len(paths) > 1:
                 verdicts |= self.crdkit_verdicts([path], *options)
             else:
-                verdicts[path] = Verdict(messages.get(path, ""), path in reasons and not has_no_objects)
+                is_unchecked = path in reasons and not has_no_objects
+                verdicts[path] = Verdict(messages.get(path, ""), is_unchecked, path in with_pod_errors)
         return verdicts
 
     def _given(self, file: str, paths: Sequence[Path]) -> Path:

@@ -153,7 +153,7 @@ def test_a_user_of_one_namespace_gets_a_useful_result(apiserver: Server) -> None
 
 
 def test_an_update_is_merged_as_kubectl_would(apiserver: Server) -> None:
-    ports = [{"name": "http", "port": 80}]
+    ports = [{"name": "http", "port": 80}, {"name": "https", "port": 443}]
     hook = deployment() | {"metadata": {"name": "a", "annotations": {"helm.sh/hook": "pre-install"}}}
     apiserver.apply([CLASSES[0], obj("Service", "a", spec={"ports": ports})])
     apiserver.request("POST", "/apis/apps/v1/namespaces/default/deployments?fieldManager=kubectl-create", hook)

@@ -6,7 +6,6 @@ See https://kubernetes.io/docs/tasks/manage-kubernetes-objects/declarative-confi
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from itertools import groupby
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt, json
@@ -131,7 +130,7 @@ class _Merge(NamedTuple):
         previous_items = _by_merge_key(previous, self.keys[path])
         desired_items = _by_merge_key(desired, self.keys[path])
         if desired_items.keys() <= live_items.keys():  # An exact copy of an item is merged into the same one again.
-            desired = [item for item, _ in groupby(desired)]
+            desired = list({repr(item): item for item in desired}.values())
         if len(live_items) < len(live) or len(desired_items) < len(desired):
             return created(desired)  # Items cannot be matched by a repeated key.
         merged = []
