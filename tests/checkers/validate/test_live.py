@@ -162,6 +162,26 @@ def test_an_update_is_merged_as_kubectl_would(apiserver: Server) -> None:
     assert "field is immutable" in errors(deployment(app="other") | {"metadata": hook["metadata"]})[0]
 
 
+@pytest.mark.parametrize(
+    ("change", "is_accepted"),
+    [
+        ({"image": {"$patch": "delete"}}, True),
+        ({"$patch": "replace", "image": ""}, True),
+        ({"args": ["a", {"$patch": "replace"}]}, True),
+        ({"env": [{"name": "other", "$patch": "delete"}]}, True),
+        ({"env": [{"$patch": "delete"}]}, False),
+    ],
+)
+def test_kubectl_drops_a_map_with_a_directive_from_an_update(apiserver: Server, change, is_accepted) -> None:
+    manifest = deployment()
+    container = manifest["spec"]["template"]["spec"]["containers"][0]
+    container["env"] = [{"name": "E"}]
+    apiserver.apply(manifest)
+    container |= change
+    assert (errors(manifest, options="--method=client-side") == []) is is_accepted
+    assert errors(manifest, options="--method=server-side")
+
+
 def test_an_object_that_kubectl_has_created_is_updated_as_by_kubectl_apply(apiserver: Server) -> None:
     def with_variable(**source: object) -> dict[str, object]:
         manifest = deployment()

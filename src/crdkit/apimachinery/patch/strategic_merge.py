@@ -78,29 +78,28 @@ def _merge_field(result: JsonObject, name: str, value: Json, keys: MergeKeys, pa
         result[name] = value if path in keys else apply_patch(old, value, keys, path)
     elif type(value) is list and type(old) is list:
         result[name] = _merge_list(old, value, keys, path) if path in keys else value
-    elif value is None or _is_directive(value):
+    elif value is None or is_directive(value):
         result.pop(name, None)
     else:
-        result[name] = _strip_directives(value)
+        result[name] = strip_directives(value)
 
 
-def _strip_directives(value: Json) -> Json:
+def strip_directives(value: Json) -> Json:
     """Clean up a value that a patch adds as a new field, by dropping null fields and nested ``$patch`` objects.
 
     For example, ``{"a": 1, "b": null, "c": {"$patch": "delete"}}`` gives ``{"a": 1}``.
     """
     if type(value) is dict:
         return {
-            name: _strip_directives(item)
-            for name, item in value.items()
-            if item is not None and not _is_directive(item)
+            name: strip_directives(item) for name, item in value.items() if item is not None and not is_directive(item)
         }
     if type(value) is list:
-        return [_strip_directives(item) for item in value if not _is_directive(item)]
+        return [strip_directives(item) for item in value if not is_directive(item)]
     return value
 
 
-def _is_directive(value: Json) -> bool:
+def is_directive(value: Json) -> bool:
+    """Return whether a value is a map with the key ``$patch``."""
     return type(value) is dict and _PATCH in value
 
 
@@ -131,7 +130,7 @@ def _apply_list_directives(old: list[Json], patch: list[Json], key: str) -> tupl
     """
     remaining, deleted, replace = [], set(), False
     for item in patch:
-        if not _is_directive(item):
+        if not is_directive(item):
             remaining.append(item)
         elif item[_PATCH] == "replace":
             replace = True
@@ -154,7 +153,7 @@ def _merge_with_order(result: JsonObject, patch: JsonObject, name: str, keys: Me
         _require_list, (patch.pop(_SET_ORDER + name, []), result.get(name, []), patch.pop(name, []))
     )
     upcoming = (_required_identity(entry, key) for entry in order)
-    if order and not all(_is_directive(item) or _required_identity(item, key) in upcoming for item in items):
+    if order and not all(is_directive(item) or _required_identity(item, key) in upcoming for item in items):
         raise BadPatch(
             f"The order in patch list:\n{fmt.format_value(items)}\n"
             f" doesn't match $setElementOrder list:\n{fmt.format_value(order)}\n"

@@ -12,7 +12,7 @@ from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apimachinery.patch import merge_patch
+from crdkit.apimachinery.patch import merge_patch, strategic_merge
 from crdkit.apimachinery.scheme.merge_keys import merge_keys, retain_keys
 from crdkit.apimachinery.scheme.types import find_type_name
 from crdkit.apiserver.managedfields import last_applied
@@ -28,17 +28,24 @@ def created(manifest: Json) -> Json:
 
 
 def updated(
-    live: JsonObject, previous: JsonObject, manifest: JsonObject, kube: KubeVersion, *, merge_lists: bool = True
+    live: JsonObject,
+    previous: JsonObject,
+    manifest: JsonObject,
+    kube: KubeVersion,
+    *,
+    merge_lists: bool = True,
+    skip_directives: bool = False,
 ) -> JsonObject:
     """Return the object that results from applying a manifest to the ``live`` one, with the latter's resourceVersion.
 
     Fields that are null, or only in the ``previous`` manifest, are removed, and those that others set are kept. Some
-    lists of built-in kinds are merged item by item, unless ``merge_lists`` is false.
+    lists of built-in kinds are merged item by item, unless ``merge_lists`` is false. With ``skip_directives``, a map
+    of a built-in kind that has the key ``$patch`` changes nothing, because kubectl drops it from its patch.
     """
     merge = _Merge({}, ())
     if type_name := find_type_name(manifest["apiVersion"], manifest["kind"], kube):
         keys = merge_keys(type_name, kube) if merge_lists else {}
-        merge = _Merge(keys, retain_keys(type_name, kube))
+        merge = _Merge(keys, retain_keys(type_name, kube), skip_directives)
     result = merge.maps(live, previous, manifest, "")
     return result | {"metadata": {"resourceVersion": live["metadata"]["resourceVersion"]} | result["metadata"]}
 
@@ -103,6 +110,7 @@ class _Merge(NamedTuple):
 
     keys: Mapping[str, str]
     retained: Collection[str]
+    skip_directives: bool = False
 
     def maps(self, live: JsonObject, previous: Json, desired: JsonObject, path: str) -> JsonObject:
         previous = mapping_at(previous)
@@ -114,7 +122,7 @@ class _Merge(NamedTuple):
                 value = {}  # kubectl always sends this map, so other entries survive.
             if value is None:
                 result.pop(name, None)
-            else:
+            elif not self._is_skipped(value):
                 result[name] = self._values(live.get(name), previous.get(name), value, f"{path}.{name}".lstrip("."))
         return result
 
@@ -123,7 +131,13 @@ class _Merge(NamedTuple):
             return self.maps(live, previous, desired, path)
         if isinstance(desired, list) and isinstance(live, list) and path in self.keys:
             return self._lists(live, previous, desired, path)
-        return created(desired)
+        return self._added(desired)
+
+    def _is_skipped(self, desired: Json) -> bool:
+        return self.skip_directives and strategic_merge.is_directive(desired)
+
+    def _added(self, desired: Json) -> Json:
+        return strategic_merge.strip_directives(desired) if self.skip_directives else created(desired)
 
     def _lists(self, live: list[Json], previous: Json, desired: list[Json], path: str) -> Json:
         live_items = _by_merge_key(live, self.keys[path])
@@ -135,7 +149,9 @@ class _Merge(NamedTuple):
             return created(desired)  # Items cannot be matched by a repeated key.
         merged = []
         for key, item in desired_items.items():
-            if key in live_items and isinstance(item, dict):
+            if self._is_skipped(item) and self.keys[path] in item:  # kubectl rejects an item without its merge key.
+                merged += [live_items[key]] if key in live_items else []
+            elif key in live_items and isinstance(item, dict):
                 merged.append(self.maps(live_items[key], previous_items.get(key), item, path))
             else:
                 merged.append(item)
