@@ -16,9 +16,10 @@ from crdkit.checkers.validate.live.state import ClusterState
 from crdkit.testing import Server
 from tests.support.checkers.manifests import placed, policy
 from tests.support.checkers.repository import config_map, deployment, namespace, obj, project, write  # noqa: F401
+from tests.support.checkers.sandbox import each_helm  # noqa: F401
 from tests.support.cli.commands import crdkit, validate
 from tests.support.clients.widgets import WIDGET_CRD, widget
-from tests.support.programs import needs_helm
+from tests.support.programs import HELM_3, needs_helm
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("project")]
 
@@ -29,6 +30,7 @@ CLASSES = [
     obj("PriorityClass", "a", "scheduling.k8s.io/v1", value=1),
     obj("StorageClass", "a", "storage.k8s.io/v1", provisioner="a.b/c"),
 ]
+CHART = {"apiVersion": "v2", "name": "c", "version": "1.0.0"}
 PASSWORD = "hunter2-hunter2"
 ENCODED = base64.b64encode(PASSWORD.encode()).decode()
 
@@ -41,6 +43,15 @@ def errors(*manifests: object, options: str = "") -> list[str]:
 
 def pod(**spec: str) -> dict[str, object]:
     return obj("Pod", "a", spec={"containers": [{"name": "a", "image": "a"}], **spec})
+
+
+def quota(**hard: object) -> dict[str, object]:
+    return obj("ResourceQuota", "q", spec={"hard": hard})
+
+
+def enforce(apiserver: Server, **hard: int) -> None:
+    apiserver.apply(quota(**hard))
+    apiserver.wait_for("ResourceQuota", "q", lambda live: live.get("status", {}).get("used"))
 
 
 def read(*manifests: object) -> list[str]:
@@ -182,14 +193,17 @@ def test_kubectl_drops_a_map_with_a_directive_from_an_update(apiserver: Server, 
     assert errors(manifest, options="--method=server-side")
 
 
-def test_an_object_that_kubectl_has_created_is_updated_as_by_kubectl_apply(apiserver: Server) -> None:
+@pytest.mark.parametrize("manager", ["kubectl-create", "kubectl-run"])
+def test_an_object_that_kubectl_has_created_is_updated_as_by_kubectl_apply(apiserver: Server, manager: str) -> None:
     def with_variable(**source: object) -> dict[str, object]:
         manifest = deployment()
         manifest["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "E", **source}]
         return manifest
 
-    path = "/apis/apps/v1/namespaces/default/deployments?fieldManager=kubectl-create"
-    apiserver.request("POST", path, with_variable(value="v"))
+    path = "/apis/apps/v1/namespaces/default/deployments"
+    apiserver.request("POST", f"{path}?fieldManager={manager}", with_variable(value="v"))
+    scale = obj("Scale", "a", "autoscaling/v1", spec={"replicas": 2})
+    apiserver.request("PUT", f"{path}/a/scale?fieldManager=kubectl", scale)
     (message,) = errors(with_variable(valueFrom={"fieldRef": {"fieldPath": "metadata.name"}}))
     assert "may not be specified when `value` is not empty" in message
 
@@ -212,18 +226,29 @@ def test_a_manifest_that_was_saved_from_another_version_is_an_error(apiserver: S
     assert errors(saved) == []
     apiserver.apply(obj("ConfigMap", "a", data={"a": "b"}))
     assert errors(saved) == ["metadata.resourceVersion: the object has been modified (remove this field)"]
+    assert errors(obj("ConfigMap", "a", metadata={"resourceVersion": "0"})) == []
     other = obj("ConfigMap", "a", metadata={"uid": "other"})
     assert errors(other) == ["metadata.uid: field is immutable (remove this field)"]
 
 
 def test_a_live_quota_applies_with_its_usage(apiserver: Server) -> None:
-    quota = obj("ResourceQuota", "q", spec={"hard": {"secrets": "1", "pods": "0"}})
     apiserver.apply(obj("Secret", "a"))
-    apiserver.apply(quota)
-    apiserver.wait_for("ResourceQuota", "q", lambda live: live.get("status", {}).get("used", {}).get("secrets") == "1")
+    enforce(apiserver, secrets=1, pods=0)
     assert errors(obj("Secret", "a"), deployment()) == []
     assert "exceeded quota: q" in errors(obj("Secret", "b"))[0]
-    assert errors(obj("Secret", "b"), obj("ResourceQuota", "q", spec={"hard": {"secrets": "2"}})) == []
+    assert "exceeded quota: q" in errors(quota(secrets=1, pods=0), obj("Secret", "b"))[0]
+    assert errors(obj("Secret", "b"), quota(secrets=2, configmaps=9), obj("ConfigMap", "a")) == []
+    assert len(errors(quota(secrets="many"), obj("Secret", "b"))) == 1
+
+
+@needs_helm
+def test_a_release_needs_room_for_its_record_and_a_hook_for_one_copy(apiserver: Server) -> None:
+    hook = obj("Service", "a", metadata={"annotations": {"helm.sh/hook": "pre-upgrade"}}, spec={"ports": [{"port": 1}]})
+    write({"c/Chart.yaml": CHART, "c/templates/a.yaml": hook})
+    apiserver.request("POST", "/api/v1/namespaces/default/services", hook)
+    enforce(apiserver, services=2, secrets=0)  # The other Service is the API server's.
+    (finding,) = validate("c", "--against=cluster:")["findings"]
+    assert finding["message"].startswith("Helm cannot store the Secret of the release: exceeded quota: q")
 
 
 def test_a_service_must_fit_the_ranges_of_the_cluster(apiserver: Server) -> None:
@@ -242,16 +267,23 @@ def test_an_object_that_a_live_webhook_may_get_is_unchecked(apiserver: Server) -
         "admissionReviewVersions": ["v1"],
         "sideEffects": "None",
         "clientConfig": {"service": {"namespace": "default", "name": "missing"}},
-        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}],
-        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "default"}},
+        "rules": [
+            {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets", "pods"]}
+        ],
+        "namespaceSelector": {"matchLabels": {"hook": "on"}},
     }
-    apiserver.apply(obj("Secret", "old"))
+    selected = {"labels": {"hook": "on"}}
+    apiserver.apply([obj("Secret", "old"), obj("Namespace", "default", metadata=selected)])
     path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
     configuration = obj("ValidatingWebhookConfiguration", "a", "admissionregistration.k8s.io/v1", webhooks=[webhook])
     apiserver.request("POST", path, configuration)
     others = [obj("Secret", "old"), obj("ConfigMap", "a"), obj("Secret", "a", metadata={"namespace": "kube-system"})]
     assert errors(*others, options="--fail-on=unchecked") == []
-    assert "the webhook a.example.com" in errors(obj("Secret", "a"), options="--fail-on=unchecked")[0]
+    assert errors(obj("Namespace", "shop"), obj("Secret", "a", metadata=IN_SHOP), options="--fail-on=unchecked") == []
+    relabeled = [obj("Namespace", "kube-system", metadata=selected), others[-1]]
+    for manifests in ([obj("Secret", "a")], [deployment()], relabeled):
+        (message,) = errors(*manifests, options="--fail-on=unchecked")
+        assert "the webhook a.example.com" in message
 
 
 @pytest.mark.usefixtures("apiserver")
@@ -266,11 +298,20 @@ def test_the_parameters_of_a_new_policy_may_be_in_the_cluster() -> None:
 @pytest.mark.usefixtures("apiserver")
 @pytest.mark.parametrize("manifest", [obj("Namespace", "shop"), obj("Secret", "a", metadata={"namespace": "default"})])
 def test_the_namespace_of_a_release_must_exist_first(manifest: object, monkeypatch: pytest.MonkeyPatch) -> None:
-    write({"c/Chart.yaml": {"apiVersion": "v2", "name": "c", "version": "1.0.0"}, "c/templates/a.yaml": manifest})
+    write({"c/Chart.yaml": CHART, "c/templates/a.yaml": manifest})
     monkeypatch.setenv("HELM_NAMESPACE", "shop")
     (finding,) = validate("c", "--against=cluster:")["findings"]
     assert finding["message"].startswith('namespaces "shop" not found')
     assert validate("c", "--against=cluster:", "--helm-option=--create-namespace")["findings"] == []
+
+
+@pytest.mark.usefixtures("apiserver", "each_helm")
+@pytest.mark.parametrize("each_helm", [HELM_3], indirect=True)
+def test_helm_3_cannot_create_the_namespace_twice() -> None:
+    write({"c/Chart.yaml": CHART, "c/templates/a.yaml": obj("Namespace", "shop")})
+    options = ["--helm-option=--namespace=shop", "--helm-option=--create-namespace"]
+    (finding,) = validate("c", "--against=cluster:", *options)["findings"]
+    assert finding["message"].startswith('namespaces "shop" already exists')
 
 
 @needs_helm
@@ -278,7 +319,7 @@ def test_a_chart_sees_the_cluster() -> None:
     apis = ["example.com/v1/Widget", "apps/v1/Scale", "monitoring.coreos.com/v1", "policy/v1beta1"]
     seen = "".join(f'{{{{ .Capabilities.APIVersions.Has "{api}" }}}} ' for api in apis)
     template = f'apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: "{seen}{{{{ .Capabilities.KubeVersion }}}}"}}'
-    write({"c/Chart.yaml": {"apiVersion": "v2", "name": "c", "version": "1.0.0"}, "c/templates/a.yaml": template})
+    write({"c/Chart.yaml": CHART, "c/templates/a.yaml": template})
     with Server(kube_version="1.34.3") as server, server.redirect_clients():
         server.apply(WIDGET_CRD)
         (finding,) = validate("c", "--against=cluster:")["findings"]

@@ -176,6 +176,8 @@ def test_bad_configuration_is_rejected(content: str, message: str) -> None:
         ("validate:\n  against: cluster:", 3, "quote a value that ends with ':'"),
         ("validate:\n  against:\n  - a\n  - cluster:", 5, "must be a list of strings (quote a value"),
         ("crds: [cluster:]", 2, "must be a list of strings (quote a value"),
+        ("---\njobs: 1", 3, "only one YAML document"),
+        ("valdate: {}\n---\n# Nothing.", 2, "unknown key"),
         ("valdate: {}", 2, "unknown key"),
         ("validate: a", 2, "expected a mapping"),
         ("validate:\n  crd: a", 3, "unknown option"),

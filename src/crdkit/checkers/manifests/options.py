@@ -155,7 +155,10 @@ def read_config(path: Path) -> Config:
         files.Checkout.around(path).check(path)
         text = documents.manifest_text(documents.read_bytes(str(path)))
         # BaseLoader leaves scalars as strings, so that version 1.40 does not become 1.4.
-        config = Config(yaml.load(text, yaml.BaseLoader) or {}, yaml.compose(text, yaml.BaseLoader))  # noqa: S506
+        nodes = [node for node in yaml.compose_all(text, yaml.BaseLoader) if node.value]
+        if len(nodes) > 1:
+            raise ValueError(f"line {nodes[1].start_mark.line + 1}: expected only one YAML document")
+        config = Config(yaml.BaseLoader("").construct_document(nodes[0]), nodes[0]) if nodes else Config({}, None)
     except yaml.YAMLError as error:
         failure = dialect.syntax_error(error, text.decode(errors="replace"))
         raise ValueError(f"line {failure.line}: {failure.explanation}") from error

@@ -40,10 +40,10 @@ def of(document: Document, chosen: DeployClient) -> DeployClient:
 
 def of_update(live: JsonObject, chosen: DeployClient) -> DeployClient:
     """Return how a ``live`` object is updated. By default, that is with ``kubectl apply`` if kubectl has created it."""
-    managers = {string_at(entry, "manager") for entry in items_at(live, "metadata", "managedFields")}
+    method = updates.kubectl_method(live)
     is_applied = kubectl_apply.recorded(live) is not None
-    # The manager "kubectl" is that of server-side apply, which keeps an earlier annotation up to date.
-    if chosen != DEFAULT_DEPLOYER or "kubectl" in managers or not (is_applied or "kubectl-create" in managers):
+    # Server-side apply keeps an earlier annotation up to date.
+    if chosen != DEFAULT_DEPLOYER or method is Method.SERVER_SIDE or not (is_applied or method):
         return chosen
     # An object without the annotation may have been created because it is too large for one.
     return replace(chosen, method=Method.CLIENT_SIDE, annotates=is_applied)

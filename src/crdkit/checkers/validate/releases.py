@@ -32,6 +32,7 @@ from crdkit.checkers.manifests.renderers.helm.installed_crds import MANAGED_BY, 
 FIELD_MANAGER: Final = "helm"
 DEFAULT_NAME: Final = "release-name"
 """The name with which ``helm template`` renders a chart, unless it is given one."""
+_MAX_HISTORY: Final = 10
 _NAME_FLAG: Final = re.compile(r"(?<!\S)--name-template[= ]([\w.-]+)(?!\S)")
 
 
@@ -54,6 +55,8 @@ class Release:
     takes_ownership: bool
     is_new: bool = False
     """Whether this is known to be an install: the release's name is given, and no object belongs to it."""
+    has_full_history: bool = False
+    """Whether Helm keeps as many revisions as it does by default, and so deletes a record before it adds one."""
 
     def recorded(self, live: JsonObject) -> JsonObject | None:
         """Return the manifest from which Helm has last written an object, or None if the record has none."""
@@ -120,7 +123,8 @@ def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option
     if revision := _current_revision(key, exported):
         parsed = documents.parse(string_at(revision, "manifest").encode(), "")
         manifests = [document.value for document in documents.objects(parsed)]
-        return Release(key, manifests, revision.get("apply_method") != "ssa", takes_ownership)
+        is_full = isinstance(number := revision.get("version"), int) and number >= _MAX_HISTORY
+        return Release(key, manifests, revision.get("apply_method") != "ssa", takes_ownership, has_full_history=is_full)
     entries = [entry for obj in live if key_of(obj) == key for entry in _entries_of_helm(obj)]
     is_client_side = any(entry.get("operation") == "Update" for entry in entries)
     return Release(key, None, is_client_side, takes_ownership, is_new=bool(name) and not counts)

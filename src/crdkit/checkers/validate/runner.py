@@ -33,6 +33,8 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds
 from crdkit.checkers.validate import assumptions, delivery, gate_hints
 from crdkit.checkers.validate.crd_sources import json_schemas
+from crdkit.checkers.validate.live import quotas
+from crdkit.checkers.validate.live.state import ClusterState
 from crdkit.checkers.validate.plan import VALIDATING_POLICY, Plan, Role, Step, is_test_file, missing_identity_field
 from crdkit.checkers.validate.sender import Sender
 from crdkit.checkers.validate.settings import Settings
@@ -65,10 +67,9 @@ class Runner:
 
     async def run(self, advance: Callable[[], None]) -> None:
         """Apply all steps, calling ``advance`` after each one that is checked."""
-        quotas = list(self._settings.cluster.quotas) if self._settings.cluster else []
         for index, step in enumerate(self._steps):
-            while quotas and not step.is_context:  # Storing the context must not use them up.
-                await self._cluster.restore_quota(quotas.pop())
+            if self._settings.cluster and not step.is_context:  # Storing the context must not use them up.
+                await self._restore_quotas(step, self._settings.cluster)
             await self._run_step(step)
             # A step need not yield to the event loop. Yielding now and then is enough, and the interval is arbitrary.
             if index % 16 == 0:
@@ -79,6 +80,16 @@ class Runner:
             for path, message in self._cluster.policy_mistakes(policy):
                 self._report.findings.append(step.finding(path, f"{path}: type checking: {message}"))
         self._report.findings += await self._gate_hints.findings()
+
+    async def _restore_quotas(self, step: Step, state: ClusterState) -> None:
+        """Store the live quotas of a step's namespace. An object that is recreated, such as a hook, frees its share."""
+        recreated = None if step.previous else state.objects.get(step.key)
+        for quota in state.quotas.get(step.key.namespace, ()):
+            if recreated and (resource := self._cluster.find(recreated)):
+                name = str(resource.info.group_resource)
+                await self._cluster.restore_quota(quotas.without_usage_of(recreated, name, quota, self._settings.kube))
+            else:
+                await self._cluster.restore_quota(quota)
 
     async def _run_step(self, step: Step) -> None:
         """Check a manifest of the input, or store an existing object, unless ``--ignore-kind`` names its kind."""

@@ -16,6 +16,7 @@ from typing import Final
 from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
+from crdkit.checkers.dry_run.cluster import Method
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import Document
@@ -31,7 +32,8 @@ so a change to the immutable template is an error.
 """
 HOOKS: Final = ("helm.sh/hook", "argocd.argoproj.io/hook")
 """The annotations that make an object a hook of Helm or Argo CD."""
-_KUBECTL_MANAGERS: Final = ("kubectl", "kubectl-client-side-apply", "kubectl-create")
+_KUBECTL_CREATORS: Final = ("autoscale", "client-side-apply", "create", "expose", "run")
+"""The ends of the field managers with which kubectl creates an object. Its other commands only change one."""
 _NOT_UPDATED: Final = {
     _SYNC_OPTIONS: ("force=true",),
     "kapp.k14s.io/update-strategy": ("always-replace", "fallback-on-replace", "skip"),
@@ -73,7 +75,7 @@ def is_created(document: Document, old: Document) -> bool:
     If the ``old`` object shows that a cluster still has an upgrade hook of a chart, only the delete policy counts.
     If it shows that kubectl applies a plain manifest, no annotation counts.
     """
-    if document.origin.tool is Tool.UNKNOWN and old.is_exported and _is_written_by_kubectl(old.value):
+    if document.origin.tool is Tool.UNKNOWN and old.is_exported and kubectl_method(old.value):
         return False
     is_upgrade_hook = document.origin.tool is Tool.HELM and hooks.events(document) & {"pre-upgrade", "post-upgrade"}
     if is_upgrade_hook and old.is_exported:
@@ -88,9 +90,13 @@ def is_created(document: Document, old: Document) -> bool:
     return is_forced and not is_crd(document.value)  # Recreating a CRD would delete its custom resources.
 
 
-def _is_written_by_kubectl(live: JsonObject) -> bool:
-    managers = {string_at(entry, "manager") for entry in items_at(live, "metadata", "managedFields")}
-    return not managers.isdisjoint(_KUBECTL_MANAGERS)
+def kubectl_method(live: JsonObject) -> Method | None:
+    """Return the method of ``kubectl apply`` that suits an object, or None if kubectl has not created or applied it."""
+    entries = items_at(live, "metadata", "managedFields")
+    managers = {(string_at(entry, "manager"), string_at(entry, "operation")) for entry in entries}
+    if ("kubectl", "Apply") in managers:  # kubectl scale has the same name, and the operation Update.
+        return Method.SERVER_SIDE
+    return Method.CLIENT_SIDE if any((f"kubectl-{end}", "Update") in managers for end in _KUBECTL_CREATORS) else None
 
 
 def expanded(old: JsonObject, new: JsonObject) -> JsonObject:

@@ -17,7 +17,7 @@ from crdkit.checkers.responses.results import without_secrets
 from crdkit.checkers.validate import batches, overlays
 from crdkit.checkers.validate.crd_sources.library import CATALOG_HINT, CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
-from crdkit.checkers.validate.relations import cluster_needs, definitions, hook_order
+from crdkit.checkers.validate.relations import cluster_needs, definitions, hook_order, release_needs
 from crdkit.checkers.validate.runner import Runner
 from crdkit.checkers.validate.settings import Settings
 
@@ -80,6 +80,7 @@ def _findings_between_objects(steps: Sequence[Step], settings: Settings) -> Iter
     yield from hook_order.findings(not_ignored)
     if settings.cluster:
         yield from cluster_needs.findings(steps, checked, settings.cluster, settings)
+        yield from release_needs.findings(steps, checked, settings.cluster, settings)
     for step in exact:
         if step.role is Role.EXISTING and (field := missing_identity_field(step.document.value)):
             yield step.finding(field, f"existing object ignored: {field} is missing or not a string")

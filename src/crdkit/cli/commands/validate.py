@@ -126,7 +126,9 @@ def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting
     baseline.apply(report)
     hint = "the input contains no objects"
     if report.skipped:
-        hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
+        hint = "everything was skipped"
+        if not given.clusters:
+            hint += "; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
     is_brief = fail_on.severity is Severity.ERROR and not verbose
     reporting.finish(report, output, fail_on, verbose=verbose, is_brief=is_brief, hint=hint)
 

@@ -17,7 +17,7 @@ from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.validate import releases, workloads
-from crdkit.checkers.validate.live import hiding, webhooks
+from crdkit.checkers.validate.live import hiding, quotas, webhooks
 from crdkit.checkers.validate.live.connection import LiveCluster
 from crdkit.checkers.validate.live.state import NAMESPACE, POD, ClusterState, service_account_of
 
@@ -49,12 +49,14 @@ def read(cluster: LiveCluster, inputs: Sequence[Input], state: ClusterState) -> 
     namespaces = {key.namespace for key in by_key} | {document.release_namespace for document in manifests}
     found = [*reader.versions_of(by_key), *reader.namespaces(namespaces), *reader.policies(), *reader.classes(by_key)]
     reader.check_service_accounts(by_key)
-    reader.read_quotas(by_key)
+    state.objects.update((reader.key_of(obj), obj) for obj in found)
+    reader.read_quotas(namespaces, by_key)
     reader.read_service_ranges(by_key)
-    reader.check_webhooks(by_key, {reader.key_of(obj): obj for obj in found})
+    reader.check_webhooks(by_key)
     if any(document.origin.tool is Tool.HELM for document in manifests):
         for key in sorted(set(filter(None, map(releases.key_of, found)))):
             found += reader.revisions(key)
+        state.records.extend(filter(releases.is_record, found))
     by_name = {_file_name(cluster.source, obj): obj for obj in found}
     return [item for name, obj in by_name.items() for item in documents.parse(json.encode(obj), name)]
 
@@ -170,15 +172,18 @@ class _Reader:
                 except _Forbidden:
                     self._note(key, "its ServiceAccount")
 
-    def read_quotas(self, manifests: Mapping[ObjectKey, list[JsonObject]]) -> None:
-        """Note the ResourceQuotas in the namespaces of the manifests."""
-        for name in sorted({key.namespace for key in manifests} - {""}):
+    def read_quotas(self, namespaces: Iterable[str], manifests: Mapping[ObjectKey, list[JsonObject]]) -> None:
+        """Note the ResourceQuotas in some namespaces, with the limits that the manifests give them."""
+        for name in sorted(filter(None, namespaces)):
             try:
-                quotas = self._list(GroupKind("", "ResourceQuota"), name)
+                found = self._list(GroupKind("", "ResourceQuota"), name)
             except _Forbidden:
                 self._note(name, "ResourceQuotas")
-            else:
-                self._state.quotas.extend(quota for quota in quotas if self.key_of(quota) not in manifests)
+                continue
+            for quota in found:
+                same = manifests.get(self.key_of(quota))
+                updated = quotas.with_limits_of(same[-1], quota) if same else quota
+                self._state.quotas.setdefault(name, []).append(updated)
 
     def read_service_ranges(self, manifests: Mapping[ObjectKey, list[JsonObject]]) -> None:
         """Note the ranges of cluster IPs, if a Service chooses its address or its family."""
@@ -194,10 +199,8 @@ class _Reader:
             for key in choosing:
                 self._note(key, "the range of cluster IPs")
 
-    def check_webhooks(
-        self, manifests: Mapping[ObjectKey, list[JsonObject]], live: Mapping[ObjectKey, JsonObject]
-    ) -> None:
-        """Note the admission webhooks that may get each manifest, given the ``live`` objects that were read."""
+    def check_webhooks(self, manifests: Mapping[ObjectKey, list[JsonObject]]) -> None:
+        """Note the admission webhooks that may get each manifest, or the pods of a workload."""
         kinds = [GroupKind(_ADMISSION, f"{sort}WebhookConfiguration") for sort in ("Mutating", "Validating")]
         try:
             found = [webhook for kind in kinds for obj in self._list(kind) for webhook in items_at(obj, "webhooks")]
@@ -205,12 +208,21 @@ class _Reader:
             self._note("", "webhooks")
             return
         for key, same in manifests.items():
-            kind = key.group_kind
-            if served := self._kinds.get((self._versions.get(kind, ""), kind.kind)):
-                versions, namespace = (same[-1], live.get(key)), live.get(ObjectKey(NAMESPACE, "", key.namespace))
-                for webhook in found:
-                    if webhooks.may_get(webhook, kind.group, served.plural, versions, namespace):
-                        self._state.webhooks.setdefault(key, []).append(string_at(webhook, "name"))
+            namespace = key if key.group_kind == NAMESPACE else ObjectKey(NAMESPACE, "", key.namespace)
+            manifest = manifests[namespace][-1] if namespace in manifests else None
+            labels = webhooks.possible_labels(namespace.name, self._state.objects.get(namespace), manifest)
+            writes = list(self._writes(key, same[-1]))
+            for webhook in found:
+                if any(webhooks.may_get(webhook, write, labels) for write in writes):
+                    self._state.webhooks.setdefault(key, []).append(string_at(webhook, "name"))
+
+    def _writes(self, key: ObjectKey, manifest: JsonObject) -> Iterator[webhooks.Write]:
+        kind = key.group_kind
+        served = self._kinds.get((self._versions.get(kind, ""), kind.kind))
+        # A kind that the input defines matches only the rules with a wildcard.
+        yield webhooks.Write(kind.group, served.plural if served else "", manifest, self._state.objects.get(key))
+        if kind in workloads.CONTROLLERS:
+            yield webhooks.Write("", "pods", mapping_at(manifest, *map(str, workloads.template_path(kind.kind))))
 
     def revisions(self, key: releases.ReleaseKey) -> list[JsonObject]:
         """Return the Secrets in which Helm records a release. The list is empty if the user may not read them."""

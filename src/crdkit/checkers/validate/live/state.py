@@ -1,4 +1,4 @@
-"""The facts about a cluster that its objects do not show, and what follows from them for the manifests."""
+"""The facts about a live cluster, and what follows from them for the manifests."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ POD: Final = GroupKind("", "Pod")
 
 @record
 class ClusterState:
-    """What is known about a cluster besides the objects that were read. `objects.read` fills it in."""
+    """What is known about a cluster. `objects.read` fills it in."""
 
     discovery: Discovery
     namespace: str
@@ -35,8 +35,12 @@ class ClusterState:
     """The Namespaces and the ServiceAccounts of Pods that the cluster lacks."""
     terminating: set[str] = field(default_factory=set)
     """The Namespaces that are being deleted."""
-    quotas: list[JsonObject] = field(default_factory=list)
-    """The ResourceQuotas that the input leaves as they are, with their usage."""
+    objects: dict[ObjectKey, JsonObject] = field(default_factory=dict)
+    """The objects that the input updates, and those that affect it."""
+    records: list[JsonObject] = field(default_factory=list)
+    """The Secrets in which Helm records the releases of the input."""
+    quotas: dict[str, list[JsonObject]] = field(default_factory=dict)
+    """The ResourceQuotas of each namespace, with their usage, and with the limits that the input gives them."""
     service_ranges: list[str] = field(default_factory=list)
     """The range of cluster IPs of each family, if they are known."""
     webhooks: dict[ObjectKey, list[str]] = field(default_factory=dict)

@@ -1,31 +1,42 @@
-"""Tells which of a cluster's webhooks may get an object. crdkit cannot call those, so their verdict is unknown."""
+"""Finds which of a cluster's webhooks may get an object. crdkit cannot call those, so their verdict is unknown."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
-from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at
 from crdkit.apiserver.admission.matching import object_labels, object_selector_matches, rule_covers
 
 
-def may_get(
-    webhook: Json, group: str, plural: str, versions: tuple[JsonObject, JsonObject | None], namespace: JsonObject | None
-) -> bool:
-    """Return whether a webhook may be called for the new and the old of an object's ``versions``.
+class Write(NamedTuple):
+    """A create of an object, or with ``old`` an update."""
 
-    ``namespace`` is the object's Namespace, if it has one that is known. Match conditions are assumed to hold.
+    group: str
+    plural: str
+    new: JsonObject
+    old: JsonObject | None = None
+
+
+def may_get(webhook: Json, write: Write, namespace_labels: Sequence[Mapping[str, str]]) -> bool:
+    """Return whether a webhook may be called for a write. Match conditions are assumed to hold.
+
+    ``namespace_labels`` has each set of labels that the object's Namespace may have, and is empty if none is known.
     """
-    operation = "UPDATE" if versions[1] else "CREATE"
+    operation = "UPDATE" if write.old else "CREATE"
     rules = (mapping_at(rule) for rule in items_at(webhook, "rules"))
-    in_group = (rule for rule in rules if any(name in (group, "*") for name in items_at(rule, "apiGroups")))
+    in_group = (rule for rule in rules if any(name in (write.group, "*") for name in items_at(rule, "apiGroups")))
+    selector = mapping_at(webhook, "namespaceSelector")
     return (
-        any(rule_covers(rule, operation, plural, "") for rule in in_group)
-        and object_selector_matches(mapping_at(webhook, "objectSelector"), object_labels(*versions))
-        and (namespace is None or _selects(webhook, object_labels(namespace)[0]))
+        any(rule_covers(rule, operation, write.plural, "") for rule in in_group)
+        and object_selector_matches(mapping_at(webhook, "objectSelector"), object_labels(write.new, write.old))
+        and (not namespace_labels or object_selector_matches(selector, namespace_labels))
     )
 
 
-def _selects(webhook: Json, labels: Mapping[str, str]) -> bool:
-    return structured_selectors.matches(mapping_at(webhook, "namespaceSelector"), labels)
+def possible_labels(name: str, live: JsonObject | None, manifest: JsonObject | None) -> list[Mapping[str, str]]:
+    """Return the labels of a Namespace before its manifest is applied, and after, with or without the earlier ones."""
+    known = object_labels(live, manifest)
+    merged = {key: value for labels in known for key, value in labels.items()}
+    return [{**labels, "kubernetes.io/metadata.name": name} for labels in (*known, merged)] if known else []

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
+from crdkit.apimachinery.meta.paths import METADATA, SPEC
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import ObjectKey
@@ -13,7 +12,6 @@ from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.manifests.renderers.helm.flags import boolean_in, namespace_in
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate.assumptions import relation_finding
-from crdkit.checkers.validate.delivery import is_sent_by_helm
 from crdkit.checkers.validate.live.state import NAMESPACE, ClusterState, service_account_of
 from crdkit.checkers.validate.plan import Step
 from crdkit.checkers.validate.settings import Settings
@@ -28,8 +26,6 @@ def findings(
     existing = {step.key: step.document for step in steps if not step.is_input}
     options = settings.helm_option
     created_by_helm = namespace_in(options) if boolean_in(options, "--create-namespace") else ""
-    if not created_by_helm:
-        yield from _releases_without_namespace(steps, checked, state, settings)
     for step in checked:
         name = step.key.namespace
         is_created = name == created_by_helm and step.document.origin.tool is Tool.HELM
@@ -47,28 +43,10 @@ def findings(
             yield relation_finding(step, SPEC / "serviceAccountName", message)
 
 
-def _releases_without_namespace(
-    steps: Sequence[Step], checked: Sequence[Step], state: ClusterState, settings: Settings
-) -> Iterator[Finding]:
-    """Yield an error for each release whose namespace is missing, unless one of its objects gets that error anyway.
-
-    Helm stores its record of a release before the objects, so the chart's own Namespace comes too late.
-    """
-    sent = (step for step in checked if is_sent_by_helm(step.document, settings))
-    for label, release in grouped(sent, lambda step: step.document.origin.label).items():
-        key = ObjectKey(NAMESPACE, "", release[0].document.release_namespace)
-        providers = [step.document for step in steps if step.key == key] if key in state.absent else None
-        if providers is None or any(document.origin.label != label or not document.template for document in providers):
-            continue
-        if providers or all(step.key.namespace != key.name for step in release):
-            message = f'namespaces "{key.name}" not found, in which Helm must first store the release'
-            yield relation_finding(release[0], ROOT, f"{message} (use --helm-option=--create-namespace)")
-
-
 def _outdated(step: Step, old: Document) -> Iterator[Finding]:
     """Yield an error if a manifest was saved from another version of a live object, or from another object."""
     for field, problem in (("uid", "field is immutable"), ("resourceVersion", "the object has been modified")):
         given, live = (string_at(document.value, "metadata", field) for document in (step.document, old))
-        if given and given != live and old.is_exported and not is_created(step.document, old):
+        if given not in ("", "0", live) and old.is_exported and not is_created(step.document, old):
             yield relation_finding(step, METADATA / field, f"metadata.{field}: {problem} (remove this field)")
             return

@@ -1,0 +1,43 @@
+"""Adjusts the ResourceQuotas of a live cluster to what a deployment would find."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import mapping_at
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import subtract_lists
+
+
+def with_limits_of(manifest: JsonObject, quota: JsonObject) -> JsonObject:
+    """Return a live quota with the limits of the manifest that updates it. The usage of a new limit is not known."""
+    used, hard = mapping_at(quota, "status", "used"), {}
+    for name, limit in mapping_at(manifest, "spec", "hard").items():
+        if name in used:
+            with suppress(QuantityError):  # The manifest gets that error.
+                hard[name] = str(parse_quantity(str(limit)))
+    return quota | {"status": {"hard": hard, "used": used}}
+
+
+def without_usage_of(live: JsonObject, resource: str, quota: JsonObject, kube: KubeVersion) -> JsonObject:
+    """Return a quota as it is after the deletion of an object of a ``resource``, such as ``jobs.batch``."""
+    from crdkit.apiserver.resources.core.quota import charging  # noqa: PLC0415 (few clusters have quotas)
+
+    used = dict(mapping_at(quota, "status", "used"))
+    freed = dict.fromkeys(used, "0")
+    charging.count(freed, quota, resource, charging.Consumer(live, {}), kube)
+    subtract_lists(used, freed)
+    return quota | {"status": mapping_at(quota, "status") | {"used": used}}
+
+
+def why_no_secret_fits(quota: JsonObject, kube: KubeVersion) -> str:
+    """Return the message with which a quota rejects one more Secret, or else ""."""
+    from crdkit.apiserver.resources.core.quota import charging  # noqa: PLC0415 (few clusters have quotas)
+
+    try:
+        charging.charge({"status": {}} | quota, "secrets", charging.Consumer({}, {}), None, kube)
+    except charging.QuotaError as error:
+        return str(error)
+    return ""
