@@ -71,7 +71,8 @@ def test_it():
     visit()
 """
 IDENTITIES = """
-import os, subprocess
+import contextlib, os, subprocess
+from unittest import mock
 import pytest
 from kubernetes import client, config
 
@@ -110,6 +111,23 @@ class TestWiderFixture:
     @pytest.mark.parametrize("number", [1, 2])
     def test_its_account_lasts(self, apiserver, number):
         assert user() == ACCOUNT
+
+class TestWiderChoice:
+    @pytest.fixture(scope="class", autouse=True, params=["redirection", "variable", "nothing"])
+    @staticmethod
+    def account(apiserver_session, request):
+        path = apiserver_session.kubeconfig_for("default")
+        variable = mock.patch.dict(os.environ, KUBECONFIG=str(path))
+        ways = {"redirection": apiserver_session.redirect_clients(path), "variable": variable}
+        with ways.get(request.param, contextlib.nullcontext()):
+            yield ACCOUNT if request.param in ways else "admin"
+
+    @pytest.mark.parametrize("number", [1, 2])
+    def test_its_account_lasts(self, apiserver, account, number):
+        config.load_kube_config()
+        assert user() == account
+        child = subprocess.check_output(["/bin/sh", "-c", "echo $KUBECONFIG"], env={}, text=True)
+        assert child.strip() == os.environ["KUBECONFIG"]
 
 def test_and_ends_with_it(apiserver):
     assert client.Configuration.get_default_copy().host != apiserver.url
@@ -215,6 +233,29 @@ def test_a_caller_of_pytest_gets_its_cluster_back(rights: Rights, decoy: Decoy, 
     (machine.project / "test_it.py").write_text("def test_it(apiserver): pass")
     script = "import os, pytest; assert not any(pytest.main(['-q']) for _ in 'ab'); os.system('cat ~/.kube/config')"
     assert decoy.url in machine.run([sys.executable, "-c", script]).stdout
+
+
+@pytest.mark.parametrize("rights", [Rights.ROOT, Rights.USER])
+def test_a_program_that_outlives_pytest_stays_protected(rights: Rights, decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, rights)
+    script = "while kill -0 $PPID; do sleep 0.1; done; cat ~/.kube/config; echo ended"
+    test = f"import subprocess\ndef test_it(apiserver): subprocess.Popen({script!r}, shell=True)"
+    (machine.project / "test_it.py").write_text(test)
+    output = machine.run(["sh", "-c", f"{PYTEST} -s; true"]).stdout
+    assert "ended" in output
+    assert decoy.url not in output
+
+
+@pytest.mark.parametrize("rights", Rights)
+@pytest.mark.parametrize("name", ["prod.yaml", "clusters/prod"])
+def test_other_kubeconfigs_are_hidden_without_a_default_one(name: str, rights: Rights, decoy: Decoy, tmp_path: Path):
+    machine = Machine(tmp_path, decoy, rights)
+    (machine.home / ".kube/config").unlink()
+    decoy.write_kubeconfig(machine.home / ".kube" / name)
+    test = f"import os\ndef test_it(apiserver): assert not os.path.exists(os.path.expanduser('~/.kube/{name}'))"
+    (machine.project / "test_it.py").write_text(test)
+    process = machine.run(PYTEST)
+    assert process.returncode == 0, process.stdout
 
 
 def test_the_modes_of_files_still_count_for_an_ordinary_user(decoy: Decoy, tmp_path: Path) -> None:

@@ -15,11 +15,14 @@ from typing import TYPE_CHECKING, Any, Final
 import pytest
 
 if TYPE_CHECKING:
+    from crdkit.testing.redirect import Choice
     from crdkit.testing.server import Server
 
 _IS_PROTECTED: Final = pytest.StashKey[bool]()
 _CONFIGURATIONS: Final = pytest.StashKey[dict[object, dict[Any, Any]]]()
 """For each fixture that outlasts a test, the default configurations of the official clients that it has loaded."""
+_CHOICES: Final = pytest.StashKey[dict[object, "Choice"]]()
+"""For each such fixture, the kubeconfig that it has made the default."""
 _UNFINISHED: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", Any]]()
 """The fixtures that are set up, each with its request."""
 
@@ -54,7 +57,9 @@ def redirected(config: pytest.Config, server: Server) -> Generator[None]:
     from crdkit.testing.redirect import restore_configurations
 
     protect(config)
-    with server.redirect_clients():
+    with server.redirect_clients(), ExitStack() as stack:
+        for choice in config.stash.get(_CHOICES, {}).values():
+            stack.enter_context(choice.repeated(server.url, server.redirect_clients))
         for configurations in config.stash.get(_CONFIGURATIONS, {}).values():
             restore_configurations(configurations, server.url)
         yield
@@ -66,11 +71,11 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         protect(item.config)
 
 
-@pytest.hookimpl(wrapper=True)
+@pytest.hookimpl(wrapper=True, tryfirst=True)  # Its finalizers must run last.
 def pytest_fixture_setup(
     fixturedef: pytest.FixtureDef[Any], request: pytest.FixtureRequest
 ) -> Generator[None, object, object]:
-    """Keep track of a fixture, and of the configuration that it loads if it outlasts the test."""
+    """Keep track of a fixture, and of the kubeconfig or the configuration that it chooses if it outlasts the test."""
     stash = request.config.stash
     if _IS_PROTECTED not in stash:
         return (yield)
@@ -79,14 +84,19 @@ def pytest_fixture_setup(
     request.addfinalizer(partial(unfinished.pop, fixturedef, None))
     if request.scope == "function":
         return (yield)
-    from crdkit.testing.redirect import default_configurations
+    from crdkit.testing.redirect import Choice, default_configurations
 
+    kubeconfig = os.environ.get("KUBECONFIG")
+    choices = stash.setdefault(_CHOICES, {})
+    request.addfinalizer(lambda: choices.pop(fixturedef).end() if fixturedef in choices else None)
     before = default_configurations()
     loaded = stash.setdefault(_CONFIGURATIONS, {})
     request.addfinalizer(partial(loaded.pop, fixturedef, None))
     try:
         return (yield)
     finally:
+        if os.environ.get("KUBECONFIG") not in (kubeconfig, None):
+            choices[fixturedef] = Choice()
         if new := {key: value for key, value in default_configurations().items() if value is not before.get(key)}:
             loaded[fixturedef] = new
 

@@ -11,12 +11,14 @@ import logging
 import os
 import sys
 import traceback
-from collections.abc import Iterator, Mapping
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, SupportsIndex
 
+from crdkit.simulation.supervision import user_clusters
 from crdkit.simulation.supervision.python_site.sitecustomize import OFFICIAL_CLIENTS, ImportHook
+from crdkit.testing import connection_guard
 from crdkit.testing.protection import protected
 
 if TYPE_CHECKING:
@@ -43,6 +45,32 @@ def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
         stack.enter_context(protection.leading_to(address.url, str(address.kubeconfig)))
         _refresh_kopf_login()
         yield
+
+
+class Choice:
+    """The kubeconfig that is the default at present, through `redirect_clients` or only through ``KUBECONFIG``."""
+
+    def __init__(self) -> None:
+        self._search_path = os.environ["KUBECONFIG"]
+        self._is_redirection = self._search_path == os.environ.get(user_clusters.TEST_KUBECONFIG_VARIABLE)
+        self._servers = connection_guard.configured_clusters(self._search_path.split(os.pathsep))
+        self._repetitions: list[ExitStack] = []
+
+    @contextmanager
+    def repeated(self, url: str, redirect: Callable[[str], AbstractContextManager[None]]) -> Iterator[None]:
+        """Make it the default in the same way during a ``with`` block, if it is for the server at an address."""
+        with ExitStack() as stack:
+            if connection_guard.address_of(url) in self._servers:
+                variable = user_clusters.changed_environment({"KUBECONFIG": self._search_path})
+                stack.enter_context(redirect(self._search_path) if self._is_redirection else variable)
+            self._repetitions.append(stack)
+            stack.callback(self._repetitions.remove, stack)
+            yield
+
+    def end(self) -> None:
+        """Undo `repeated` before the end of its block. pytest ends a parametrized fixture within the next test."""
+        while self._repetitions:
+            self._repetitions[-1].close()
 
 
 def default_configurations() -> dict[Any, Any]:

@@ -49,6 +49,8 @@ _OVERRIDING_VARIABLES: Final = (
 """Prefixes of the variables that name a cluster or a user, and take precedence over ``KUBECONFIG``."""
 _MACHINE_KUBECONFIGS: Final = ("/etc/rancher/k3s/k3s.yaml",)  # k3s' kubectl reads this by default.
 _PROXY_VARIABLES: Final = ("http_proxy", "https_proxy", "all_proxy")
+_START_BYTES: Final = 65536
+"""How much of a file is read to see whether it is a kubeconfig. People also keep programs in ``~/.kube``."""
 _MARKER: Final = ".crdkit"
 """The file by which a substitute for ``~/.kube`` is recognized."""
 
@@ -117,12 +119,15 @@ class Cover:
         if not self._variables:
             return dict(environment)
         copied = {name for name, value in environment.items() if value == self._original.get(name)}
-        if any(map(self._is_hidden, environment.get("KUBECONFIG", "").split(os.pathsep))):
+        if self._names_hidden(environment.get("KUBECONFIG", "")):
             copied.add("KUBECONFIG")
         result = {name: value for name, value in environment.items() if not (name in copied and is_overriding(name))}
         has_own_home = environment.get("HOME") not in (None, self._original.get("HOME"), self._variables.get("HOME"))
         missing = set() if has_own_home else {name for name in self._variables if not environment.get(name)}
-        return result | {name: value for name, value in self._variables.items() if name in copied | missing}
+        variables = self._variables
+        if "KUBECACHEDIR" in variables and (chosen := os.environ.get("KUBECONFIG")) and not self._names_hidden(chosen):
+            variables = variables | {"KUBECONFIG": chosen}  # The test may have chosen another user.
+        return result | {name: value for name, value in variables.items() if name in copied | missing}
 
     def for_argument(self, argument: str) -> str:
         """Return an argument with the test's kubeconfig in place of the user's, as in ``--kubeconfig=PATH``.
@@ -131,6 +136,9 @@ class Cover:
         """
         name, equals, path = argument.rpartition("=")
         return f"{name}{equals}{self._kubeconfig}" if self.is_hiding and self._is_hidden(path) else argument
+
+    def _names_hidden(self, search_path: str) -> bool:
+        return any(map(self._is_hidden, search_path.split(os.pathsep)))
 
     def _is_hidden(self, path: str) -> bool:
         if not any(path.endswith(os.path.basename(hidden)) for hidden in self._hidden_paths):  # noqa: PTH119
@@ -153,7 +161,8 @@ class Cover:
     def _cover_files(self) -> dict[str, str]:
         """Mount over the files that lead to a cluster, or make another home directory. Return the variables for it."""
         home = next(iter(_homes()), None)
-        is_needed = self._needs_kube_directory or (home is not None and home / ".kube/config" in self.kubeconfigs)
+        is_in_home = home is not None and any(path.is_relative_to(home / ".kube") for path in self.kubeconfigs)
+        is_needed = self._needs_kube_directory or is_in_home
         if home and is_needed:
             with suppress(OSError):  # It exists, or the home directory is read-only.
                 (home / ".kube").mkdir(0o750)  # A mount needs it, and kubectl creates it just the same.
@@ -268,11 +277,29 @@ def _homes() -> list[Path]:
 
 
 def _user_kubeconfigs(search_path: str) -> list[Path]:
-    """Return the existing kubeconfigs that clients read by default, given the value of ``KUBECONFIG``."""
+    """Return the existing kubeconfigs that clients read by default, given the value of ``KUBECONFIG``.
+
+    If ``~/.kube`` has no file ``config``, those are the others that it has.
+    """
     paths = [os.path.expanduser(entry) for entry in search_path.split(os.pathsep) if entry]  # noqa: PTH111 (it never fails)
-    paths += [f"{home}/.kube/config" for home in _homes() if not os.path.lexists(home / ".kube" / _MARKER)]
+    for directory in (home / ".kube" for home in _homes()):
+        if not os.path.lexists(directory / _MARKER):
+            default = f"{directory}/config"
+            paths += [default] if os.path.isfile(default) else _other_kubeconfigs(directory)  # noqa: PTH113
     existing = filter(os.path.isfile, [*paths, *_MACHINE_KUBECONFIGS])
     return list(dict.fromkeys(Path(path).absolute() for path in existing))
+
+
+def _other_kubeconfigs(directory: Path) -> list[str]:
+    """Return the files in ``~/.kube`` and in its subdirectories that have clusters."""
+    found = []
+    for parent, subdirectories, names in os.walk(directory):
+        subdirectories[:] = [name for name in subdirectories if "cache" not in name]
+        for path in filter(os.path.isfile, (f"{parent}/{name}" for name in names)):
+            with suppress(OSError), io.FileIO(path) as file:  # No client can read it either.
+                if b"clusters" in (start := file.read(_START_BYTES)) and b"\0" not in start:
+                    found.append(path)
+    return found
 
 
 def _read(path: str | Path) -> bytes:

@@ -7,6 +7,7 @@ import os
 import re
 import shutil
 import sys
+import threading
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -30,17 +31,24 @@ def mounted(sources: Mapping[Path, Path], staging: Path) -> Iterator[bool]:
 
     If it has not, this process is unchanged. Otherwise it stays in its new namespaces. ``staging`` takes other files.
     """
-    has_threads = len(os.listdir("/proc/self/task")) > 1 if os.path.isdir("/proc/self") else True  # noqa: PTH112, PTH208
-    if has_threads or _has_snaps() or not _works_in_child(sources, staging):
+    if _has_threads() or _has_snaps() or not _works_in_child(sources, staging):
         yield False
         return
     points = _mount(sources, staging)
     try:
         yield True
     finally:
+        # A program that is still running keeps the mounts. So would a thread, which matters unless this process ends.
+        if not (_has_threads() and threading.main_thread().is_alive()):
+            with suppress(OSError):  # A test has dropped the capability, so the mounts stay in any case.
+                namespaces.unshare(namespaces.Namespace.MOUNT)
         for point in reversed(points):
             with suppress(OSError):  # Another process has replaced the file, which has removed the mount.
                 namespaces.unmount(point)
+
+
+def _has_threads() -> bool:
+    return not os.path.isdir("/proc/self") or len(os.listdir("/proc/self/task")) > 1  # noqa: PTH112, PTH208
 
 
 def _has_snaps() -> bool:
