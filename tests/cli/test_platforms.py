@@ -11,12 +11,10 @@ from pathlib import Path
 import psutil
 import pytest
 
-from crdkit.simulation import supervision
 from scripts.support.waiting import TIMEOUT, wait_until
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="simulates other systems on Linux")]
 
-REAPER = Path(supervision.__file__).with_name("reaper.py")
 # The modules that look at sys.platform when they are imported get the real one.
 PRELUDE = """
 import asyncio, click, ctypes, filelock, multiprocessing.connection, os, psutil, signal, socket, sys
@@ -48,7 +46,7 @@ def run(code: str, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 def test_only_the_modules_for_one_system_need_it_when_they_are_imported() -> None:
-    exceptions = [f"crdkit.simulation.supervision.{name}" for name in ("linux", "reaper", "windows")]
+    exceptions = [f"crdkit.simulation.supervision.{name}" for name in ("linux", "linked_home", "reaper", "windows")]
     result = run(WITHOUT_UNIX + IMPORT_ALL, *exceptions)
     assert (result.returncode, result.stderr) == (0, "")
     assert "import of fcntl halted" in run(WITHOUT_UNIX + IMPORT_ALL, *exceptions[1:]).stderr
@@ -82,9 +80,18 @@ def test_programs_run_without_namespaces_on_macos(tmp_path: Path) -> None:
 
 
 def test_children_of_a_program_in_a_pod_are_killed_on_macos() -> None:
-    code = f"import runpy, sys; sys.platform = 'darwin'; runpy.run_path({str(REAPER)!r}, run_name='__main__')"
+    code = "import sys; from crdkit.simulation.supervision import reaper; sys.platform = 'darwin'"
+    code += "; reaper.main(*sys.argv[1:])"
     lifeline, writer = os.pipe()
-    command = [sys.executable, "-c", code, str(lifeline), "", "sh", "-c", "sleep 600 > /dev/null & echo $!"]
+    command = [
+        sys.executable,
+        "-c",
+        code,
+        json.dumps([lifeline, "", None, None]),
+        "sh",
+        "-c",
+        "sleep 600 > /dev/null & echo $!",
+    ]
     with os.fdopen(lifeline), os.fdopen(writer, "w"):
         pid = int(subprocess.check_output(command, pass_fds=[lifeline], start_new_session=True))
     assert wait_until(lambda: not psutil.pid_exists(pid))

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 
 TESTS: Final = """
 import pytest
-from kubernetes import client
+from kubernetes import client, config
 
 JOB = '''
 apiVersion: batch/v1
@@ -35,11 +35,12 @@ def test_passes(apiserver, attempt):
     apiserver.apply(JOB)
     apiserver.wait_for("Job", "migrate", "Complete")
     with apiserver.redirect_clients(apiserver.kubeconfig_for("default")), pytest.raises(client.ApiException):
+        config.load_kube_config()
         client.EventsV1Api().list_namespaced_event("default")
 """
 HANDLERS: Final = """
 import pytest
-from kubernetes import client, stream
+from kubernetes import client, config, stream
 from crdkit.testing import Rejected
 
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "x"}]}}
@@ -51,6 +52,7 @@ def test_exec(apiserver):
     apiserver.simulation.exec(handler)
     apiserver.apply(POD)
     apiserver.wait_for("Pod", "p", "Ready")
+    config.load_kube_config()
     stream.stream(client.CoreV1Api().connect_get_namespaced_pod_exec, "p", "default", command=["wrong"], stdout=True)
 
 def test_webhook(apiserver):

@@ -135,20 +135,29 @@ async def test_certificate_of_another_server_is_rejected(
             await send_request(url, "GET", "/api", certificate=certificate)
 
 
-@pytest.mark.parametrize("damage", ["no key", "another key", "another CA"])
+@pytest.mark.parametrize("damage", ["no key", "another CA"])
 def test_damaged_certificate_of_the_administrator_is_replaced(tmp_path: Path, damage: str) -> None:
     generated = GeneratedCertificate(tmp_path / "tls", "localhost")
     generated.load()
     certificate = generated.admin_key_pair().certificate
-    other_key = (tmp_path / "tls/server.crt").read_bytes().partition(b"-----END CERTIFICATE-----\n")[2]
     name, content = {
         "no key": ("admin.crt", certificate),
-        "another key": ("admin.crt", certificate + other_key),
         "another CA": ("client-ca.crt", generated.ca_bundle()),
     }[damage]
     (tmp_path / "tls" / name).write_bytes(content)
     generated.load()
     assert generated.admin_key_pair().certificate != certificate
+
+
+def test_a_key_that_is_not_the_one_of_its_generated_certificate_is_kept(tmp_path: Path) -> None:
+    generated = GeneratedCertificate(tmp_path / "tls", "localhost")
+    generated.load()
+    other_key = (tmp_path / "tls/server.crt").read_bytes().partition(b"-----END CERTIFICATE-----\n")[2]
+    content = generated.admin_key_pair().certificate + other_key
+    (tmp_path / "tls/admin.crt").write_bytes(content)
+    with pytest.raises(FileExistsError, match="crdkit did not create it"):
+        generated.load()
+    assert (tmp_path / "tls/admin.crt").read_bytes() == content
 
 
 def test_certificates_that_another_server_has_created_meanwhile_are_kept(tmp_path: Path) -> None:

@@ -29,7 +29,6 @@ _CONCURRENT_WRITES: Final = 50
 _WRITE_ERRORS: Final = (sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR_WRITE, sqlite3.SQLITE_IOERR_FSYNC)
 _BACKUP: Final = re.compile(rb"(?s)\ASQLite format 3\x00..\x01\x01")
 """Recognizes a database without a write-ahead log. A backup has none, unlike the store of a server."""
-_COMPARED_BYTES: Final = 1024
 
 
 class NotEmpty(StorageError):
@@ -242,7 +241,8 @@ def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
 
 def _save(file: Path, content: bytes) -> None:
     """Write damaged content to a file, which may exist only from an interrupted attempt to do the same."""
-    with _atomic_write(file, re.compile(rb"\A" + re.escape(content[:_COMPARED_BYTES]))) as temporary:
+    is_same = file.is_file() and file.stat().st_size == len(content) and file.read_bytes() == content
+    with _atomic_write(file, own_files.ANY if is_same else own_files.EMPTY) as temporary:
         temporary.write_bytes(content)
 
 

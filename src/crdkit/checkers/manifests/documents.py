@@ -37,7 +37,7 @@ MAX_BYTES: Final = 128 << 20
 """The size limit of a file, a download or standard input."""
 _SPACE: Final = rb"[ \t\v\f\r]|\xc2[\x85\xa0]|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]|\xe1\x9a\x80|\xe2\x81\x9f|\xe3\x80\x80"
 """Unicode's white space in UTF-8, apart from the line feed."""
-_LATER_SEPARATOR: Final = rb"(?<!\A---)(?:%b)*+(?:#.*+)?(?:\n|\Z)" % _SPACE
+_LATER_SEPARATOR: Final = rb"(?<!\A---)(?>%b)*+(?:#.*+)?(?:\n|\Z)" % _SPACE
 _FIRST_SEPARATOR: Final = rb"(?!#)[ \t]*+(?:#[^\r\n]*+)?\r*+(?:\n|\Z)(?!\xef\xbb\xbf)"
 SEPARATOR: Final = re.compile(rb"^---(?:%b|%b)" % (_LATER_SEPARATOR, _FIRST_SEPARATOR), re.MULTILINE)
 """A line between two documents. kubectl leaves a file's first line to the YAML parser, which is stricter."""

@@ -27,7 +27,7 @@ _RECONNECT_SECONDS: Final = 1.0
 """These two are client-go's."""
 _MAX_RETRY_SECONDS: Final = 30.0
 _CLOSED_CONNECTION: Final = (httpx2.ReadError, httpx2.WriteError, httpx2.RemoteProtocolError)
-_OBJECT_PATH: Final = re.compile(r"/(?:api|apis/[^/]+)/[^/]+(?:/namespaces/[^/]+(?=/))?+/[^/]+/([^/]+)(?:/status)?")
+_OBJECT_PATH: Final = re.compile(r"/(?:api|apis/[^/]+)/[^/]+(?>/namespaces/[^/]+(?=/))?+/[^/]+/([^/]+)(?:/status)?")
 """Matches the path of one object, and captures its name."""
 
 

@@ -19,7 +19,7 @@ FORMAT: Final = "crdkit-baseline"
 VERSION: Final = 1
 _MARKER: Final = re.compile(rb'"format":\s*"%s",\s*"version":\s*([0-9]{1,9})\b' % FORMAT.encode())
 """Finds the version of a baseline that a merge or an edit has left as invalid JSON."""
-_CONFLICT: Final = re.compile(rb"(?ms)^<{7}[^\n]*\n(.*?)^(?:\|{7}.*?^)?={7}\r?\n.*?^>{7}[^\n]*$")
+_CONFLICT_MARKER: Final = re.compile(rb"(?m)^(<{7}|\|{7}|={7}|>{7}).*")
 _REPORT_KEYS: Final = frozenset(("findings", "checked", "skipped", "files", "unchecked"))
 _ANY_OBJECT: Final = "*"
 _INDEX: Final = re.compile(r"(?<=[\w\]])\[[0-9]+\]")
@@ -120,8 +120,10 @@ def check_replaceable(path: Path) -> None:
 
 def _parse(data: bytes) -> Json:
     """Decode JSON, taking the first side of each merge conflict. Return None if it is invalid."""
+    first, *rest = _CONFLICT_MARKER.split(data)
+    kept = [text for marker, text in zip(rest[::2], rest[1::2], strict=True) if marker.startswith((b"<", b">"))]
     try:
-        return json.loads(_CONFLICT.sub(rb"\1", data))
+        return json.loads(b"".join([first, *kept]))
     except (ValueError, RecursionError):
         return None
 

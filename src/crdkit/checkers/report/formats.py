@@ -332,7 +332,8 @@ def _sarif_result(finding: Finding) -> JsonObject:
 def _uri(file: str) -> str:
     """Return the URI of a file. A URL gives a relative path, since GitHub rejects an upload with any other scheme."""
     if file.startswith(_URL_SCHEMES):
-        return quote(os.fsencode(file.partition("://")[2].lstrip("/")))
+        location = escaping.without_credentials(file).partition("://")[2].removeprefix("***@")
+        return quote(os.fsencode(location.lstrip("/")))
     path = Path(file)
     return path.as_uri() if path.is_absolute() else quote(os.fsencode(path.as_posix()))
 

@@ -14,7 +14,6 @@ import fcntl
 import filecmp
 import itertools
 import os
-import re
 import shutil
 import sys
 import tempfile
@@ -174,7 +173,7 @@ def _is_go_setting(variable: str, home: Path) -> bool:
     paths = [os.environ.get("GOENV", ""), f"{os.environ.get('XDG_CONFIG_HOME', '')}/go/env"]
     for path in (*map(Path, paths), *(home / name for name in _GO_SETTINGS)):
         with suppress(OSError):  # Most users have no such file.
-            if re.search(rf"(?m)^{variable}=", path.read_text(encoding="utf-8", errors="replace")):
+            if f"\n{variable}=".encode() in b"\n" + path.read_bytes():
                 return True
     return False
 

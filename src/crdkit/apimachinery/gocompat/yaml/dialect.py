@@ -39,7 +39,7 @@ _NOT_ENDED: Final = (
 )
 """The problems whose cause is where a key or a string starts, and not where the parser has noticed them."""
 
-_ESCAPED_SLASH: Final = re.compile(r"(?<!\\)(?:\\\\)*+\\/")
+_ESCAPED_SLASH: Final = re.compile(r"(?<!\\)(?>\\\\)*+\\/")
 _TAG: Final = r"![\w;/?:@&=+$.!~*()%-]*+[,\[\]][\w;/?:@&=+$.!~*()%,\[\]-]*+"
 _TAG_WITH_INDICATOR: Final = re.compile(r"!(?<![^\s\[{,]!)[\w;/?:@&=+$.!~*()%-]{0,64}+[,\[\]]")
 _TO_MASK: Final = re.compile(

@@ -22,7 +22,7 @@ from crdkit.simulation.supervision.specs import CAPABILITIES
 _SET_UID: Final = CAPABILITIES.index("SETUID")
 _SYS_ADMIN: Final = CAPABILITIES.index("SYS_ADMIN")
 _TEST_TOOLS: Final = ("cargo", "go", "gradle", "helm", "java", "kubectl", "kustomize", "mvn", "node", "uv")
-_SSH_INCLUDE: Final = re.compile(r"(?im)^\s*include[\s=]+(.*)")
+_SSH_INCLUDE: Final = re.compile(r"(?im)^[ \t]*+include[ \t=]++(.*)")
 
 
 @contextmanager
