@@ -12,7 +12,7 @@ import pytest
 
 from crdkit.checkers.remote import client as client_module
 from crdkit.checkers.remote.client import Client, Unreachable
-from crdkit.checkers.versions.migration import migrator
+from crdkit.checkers.versions.migration import crds
 from scripts.differential.servers import Server
 from scripts.support.crds import CRDS, MERGE
 from scripts.support.waiting import wait_until
@@ -88,7 +88,7 @@ def apps(server: Server, tmp_path: Path) -> Iterator[Apps]:
 
 @pytest.fixture
 def faults(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> Faults:
-    monkeypatch.setattr(migrator, "_DISCOVERY_SECONDS", 1.0)
+    monkeypatch.setattr(crds, "_DISCOVERY_SECONDS", 1.0)
     return Faults(apps.client, monkeypatch)
 
 
@@ -121,7 +121,7 @@ def create_in(apps: Apps, namespace: str) -> str:
 
 @pytest.mark.parametrize("request_", [DISCOVERY, LIST, READ, WRITE, READ_CRD, TRIM])
 def test_no_error_counts_as_a_write(apps: Apps, faults: Faults, request_: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(migrator, "_DISCOVERY_SECONDS", 0.0)
+    monkeypatch.setattr(crds, "_DISCOVERY_SECONDS", 0.0)
     deleted = {"group": "example.com", "kind": f"{apps.singular}s", "name": "a"}
     for code in CODES:
         faults.rules[request_] = lambda _, code=code: rejection(code, details=deleted)

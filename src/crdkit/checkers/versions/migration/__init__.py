@@ -3,7 +3,7 @@
 An old version can be removed from a CRD only when no object is stored in it, and no managedFields entry names it. The
 migration gets there through the Kubernetes API alone, so it needs no access to etcd or to the conversion webhook:
 
-1. `migrator` lists the objects, and checks each object with dry runs before it writes any. `lost_values` finds the
+1. `crds` lists the objects, and `migrator` checks each with dry runs before it writes any. `lost_values` finds the
    values that the conversion would lose or change.
 2. `entry_conversion` converts the managedFields of each object, so that every field manager keeps its fields. Without a
    webhook, the paths usually stay the same; `merge_types` finds the exceptions.

@@ -2,49 +2,51 @@
 
 A server stores every write in the current storage version, even an empty patch. The migration's patch also replaces the
 object's managedFields with entries for that version, which `entry_conversion` computes. If the storage version is not
-served, the requests use another version, the `_write_version`.
+served, the requests use another version, the `write_version`.
 
-The command calls `wait_until_served`, `predict_losses`, `scan` and `Migration.check`, which write nothing, and then
-`Migration.run`. Only two things show that an object no longer needs an old version: a write of it that the server has
-accepted, and its absence from a later list. An error shows neither, not even a 404. See
+The command calls the functions of `crds` and `Migration.check`, which write nothing, and then `Migration.run`. Only two
+things show that an object no longer needs an old version: a write of it that the server has accepted, and its absence
+from a later list. An error shows neither, not even a 404. See
 https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
 
 from __future__ import annotations
 
 import contextlib
-import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import field
 from functools import cached_property
 from http import HTTPStatus
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, TypeVar
 
-from crdkit.apiextensions.crd import decoding, versions
-from crdkit.apiextensions.crd.defaulting import storage_versions
-from crdkit.apiextensions.crd.schemas import version_schema
-from crdkit.apiextensions.schema import structural
 from crdkit.apiextensions.schema.structural import Structural
-from crdkit.apimachinery.meta.conditions import is_true
-from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.apimachinery.meta.version import SUPPORTED
-from crdkit.apimachinery.scheme.kinds import storage_version_hash
-from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.delete_options import IGNORE_READ_ERRORS
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.checkers.manifests.identity import entry_versions
 from crdkit.checkers.remote.client import ApiError, Client
-from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
+from crdkit.checkers.versions.migration.crds import (
+    CRDS,
+    ObjectReference,
+    checked,
+    collection_path,
+    reference_to,
+    require,
+    scan,
+    served_versions,
+    storage_version,
+    stored_versions,
+    version_schemas,
+    write_version,
+)
+from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter
 from crdkit.checkers.versions.migration.lost_values import Problem, find_changed_values, with_defaults, write_dry_run
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
 
 T = TypeVar("T")
 
-_CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _THREADS: Final = 8
 """How many objects are handled at a time. It bounds the load on the API server and on the webhook."""
 _ATTEMPTS: Final = 5
@@ -53,9 +55,10 @@ _ATTEMPTS: Final = 5
 It only bounds the work. After the last conflict, the object counts as failed, and ``storedVersions`` stays as it is.
 """
 _PASSES: Final = 2
-"""The second pass is for the objects that a request has created after the first list, but before it saw the new CRD."""
-_DISCOVERY_SECONDS: Final = 30.0
-_POLL_SECONDS: Final = 0.2
+"""The second pass is for the objects that a request has created after the first list, but before it saw the new CRD.
+
+An object that appears after the second list is taken to have the new storage version, so that a busy CRD can finish.
+"""
 _REMEDIES: Final = {
     "conversion webhook for ": "repair the conversion webhook",
     "request to convert CR from an invalid group/version": "add the removed version to the CRD again",
@@ -78,166 +81,6 @@ class MigrationResult:
     """The number of objects whose managedFields named an old version, and no longer do."""
 
 
-class ObjectReference(NamedTuple):
-    """A custom resource, with the resourceVersion it had when it was listed."""
-
-    namespace: str
-    name: str
-    uid: str
-    resource_version: str
-    other_versions: frozenset[str]
-    """The versions in the object's managedFields, apart from the storage version and the `_write_version`."""
-
-    def __str__(self) -> str:
-        return f"{self.namespace}/{self.name}" if self.namespace else self.name
-
-
-def storage_version(crd: JsonObject) -> str:
-    """Return the name of a CRD's storage version."""
-    return storage_versions(crd["spec"])[0]
-
-
-def needs_migration(crd: JsonObject) -> bool:
-    """Return whether any object of a CRD may be stored in a version other than the storage version."""
-    return _stored_versions(crd) != [storage_version(crd)]
-
-
-def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
-    """Return the named CRDs, or all that need migration if ``names`` is empty. Raises `ApiError`."""
-    if names:
-        return [_checked(client.call("GET", f"{_CRDS}/{name}")) for name in names]
-    crds = map(_checked, client.list(_CRDS))
-    return [crd for crd in crds if needs_migration(crd) or _names_unserved_version(client, crd)]
-
-
-def _checked(crd: JsonObject) -> JsonObject:
-    """Return a CRD from a response. Raises `ApiError` if an API server would not have sent it."""
-    try:
-        decoding.decode(crd, kube=max(SUPPORTED))
-    except decoding.DecodeError as error:
-        raise _unexpected(crd, str(error)) from error
-    entries = items_at(crd, "spec", "versions")
-    if any(value_at(entry, key) is None for entry in entries for key in ("name", "served", "storage")):
-        raise _unexpected(crd, "an item of spec.versions lacks name, served or storage")
-    if sum(entry["storage"] for entry in entries) != 1:
-        raise _unexpected(crd, "spec.versions does not have exactly one storage version")
-    _require(crd, "spec.group", "spec.names.plural", "spec.names.kind", "status.acceptedNames.plural")
-    if not _stored_versions(crd):
-        raise _unexpected(crd, "it has no status.storedVersions")
-    return crd
-
-
-def _require(obj: JsonObject, *fields: str) -> None:
-    """Raise `ApiError` unless an object from a response has a string at each of some dotted paths."""
-    for path in fields:
-        if not isinstance(value_at(obj, *path.split(".")), str):
-            raise _unexpected(obj, f"it has no {path}")
-
-
-def _unexpected(obj: JsonObject, problem: str) -> ApiError:
-    return ApiError(HTTPStatus.OK, f"unexpected response for {string_at(obj, 'metadata', 'name')}: {problem}", {})
-
-
-def _names_unserved_version(client: Client, crd: JsonObject) -> bool:
-    """Return whether a CRD's objects may have managedFields for a version that is not served or was removed."""
-    if not is_true(crd, "Established"):
-        return False
-    try:
-        return has_stale_entries(crd, scan(client, crd, lambda: None))
-    except ApiError:
-        return True  # The migration reports the error, and continues with other CRDs.
-
-
-def has_stale_entries(crd: JsonObject, objects: Sequence[ObjectReference]) -> bool:
-    """Return whether the managedFields of any object name a version that the CRD does not serve.
-
-    Such a CRD needs a migration even if ``storedVersions`` is already trimmed: server-side apply fails for those
-    objects once the version is removed.
-    """
-    served = _served_versions(crd)
-    return any(reference.other_versions.difference(served) for reference in objects)
-
-
-def wait_until_served(client: Client, crd: JsonObject) -> str:
-    """Wait until the server uses a CRD's storage version. Return "" then, or the reason why it still does not.
-
-    A server picks up a changed CRD with a delay, in which it accepts writes and stores them in the old version.
-    """
-    deadline = time.monotonic() + _DISCOVERY_SECONDS
-    while (reason := _discovery_mismatch(client, crd)) and time.monotonic() < deadline:
-        time.sleep(_POLL_SECONDS)
-    return reason and f"cannot confirm that the server stores objects as {storage_version(crd)}: {reason}"
-
-
-def _discovery_mismatch(client: Client, crd: JsonObject) -> str:
-    """Return how discovery differs from a CRD, or "". It also differs if an APIService has taken over a version."""
-    group, names = crd["spec"]["group"], crd["spec"]["names"]
-    is_served = storage_version(crd) in _served_versions(crd)  # Otherwise discovery has no hash.
-    expected = names["plural"], storage_version_hash(group, storage_version(crd), names["kind"]) if is_served else None
-    for version in _served_versions(crd):
-        try:
-            resources = items_at(client.call("GET", f"/apis/{group}/{version}"), "resources")
-        except ApiError as error:
-            return str(error)
-        if expected not in [(value_at(item, "name"), value_at(item, "storageVersionHash")) for item in resources]:
-            return f"the discovery of {group}/{version} does not match the CRD"
-    return ""
-
-
-def predict_losses(crd: JsonObject) -> list[str]:
-    """Return a message for each loss that a migration of a CRD may cause, and that reading its objects cannot show.
-
-    Without a webhook, the messages name the fields that the storage version lacks, which the server prunes from its
-    responses too. With a webhook, they name the stored versions that are not served, whose values cannot be read.
-    """
-    if uses_webhook(crd):
-        unserved = set(_stored_versions(crd)) - set(_served_versions(crd))
-        if set(_stored_versions(crd)) <= {storage_version(crd), _write_version(crd)}:
-            # Each object is stored in one of these two versions, so a dry run in the write version covers its
-            # conversion.
-            unserved.discard(storage_version(crd))
-        return [
-            f"cannot check which values the webhook would lose, because {version} is not served;"
-            " serve it until the migration has finished"
-            for version in sorted(unserved)
-        ]
-    schemas = _version_schemas(crd)
-    targets = dict.fromkeys(filter(None, (storage_version(crd), _write_version(crd))))
-    return [
-        f"{format_path(path)} would be lost: it is in {source} but not in {target}"
-        for source in _stored_versions(crd)
-        if source in schemas  # A client can write any name to the status.
-        for target in targets
-        for path in find_pruned_fields(schemas[source], schemas[target])
-    ]
-
-
-def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[ObjectReference]:
-    """List the names and resourceVersions of a CRD's objects, calling ``advance`` for each to show progress.
-
-    Listing in one API version fails if any object cannot be converted to it. The served versions are therefore tried in
-    turn, starting with the old versions in which objects may be stored. Raises `ApiError` if all of them fail.
-    The lists have a limit and no selector, so the server reads them from etcd instead of responding with 429.
-    """
-    stored = _stored_versions(crd)
-    errors = []
-    for version in sorted(
-        _served_versions(crd), key=lambda version: (version == storage_version(crd), version not in stored)
-    ):
-        references = []
-        try:
-            for obj in client.list(_collection_path(crd, version)):
-                references.append(_reference(crd, obj))
-                advance()
-        except ApiError as error:
-            errors.append(error)
-        else:
-            return references
-    if errors:
-        raise errors[0]
-    return []
-
-
 def recovery_advice(messages: Iterable[str]) -> str:
     """Return what to do if any of the error messages is about an object that cannot be converted, or else ""."""
     for message in messages:
@@ -256,12 +99,12 @@ class Migration:
     def __init__(self, client: Client, crd: JsonObject) -> None:
         self._client = client
         self.crd = crd
-        self._version = _write_version(crd) or storage_version(crd)
+        self._version = write_version(crd) or storage_version(crd)
         self._converter = EntryConverter(client, crd, self._version, kept=(self._version, storage_version(crd)))
 
     @cached_property
     def _schemas(self) -> dict[str, Structural]:
-        return _version_schemas(self.crd)
+        return version_schemas(self.crd)
 
     def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[Problem, list[str]]:
         """Return the reasons why values or field managers could be lost, each with the objects that it applies to.
@@ -284,7 +127,7 @@ class Migration:
         That list is left unchanged if an object could not be written or the CRD was modified in the meantime. An
         object whose field managers could lose fields is written only with ``force``.
         """
-        if not _served_versions(self.crd):
+        if not served_versions(self.crd):
             return MigrationResult(failures=["no version is served"])
         result = MigrationResult()
         tried: set[str] = set()
@@ -330,7 +173,7 @@ class Migration:
         return error.code == HTTPStatus.NOT_FOUND and (details.get("group"), details.get("kind")) == resource
 
     def _path(self, reference: ObjectReference, version: str) -> str:
-        return f"{_collection_path(self.crd, version, reference.namespace)}/{reference.name}"
+        return f"{collection_path(self.crd, version, reference.namespace)}/{reference.name}"
 
     def _check_object(self, reference: ObjectReference) -> list[Problem]:
         return [*self._check_values(reference), *map(Problem, self._check_managers(reference))]
@@ -342,7 +185,7 @@ class Migration:
         possible. The server adds the defaults of the stored version on every read. So if the object, read in v1, lacks
         a default of v1, it is not stored in v1, and that dry run is skipped.
         """
-        readable = [version for version in _served_versions(self.crd) if version in _stored_versions(self.crd)]
+        readable = [version for version in served_versions(self.crd) if version in stored_versions(self.crd)]
         dry_runs = {}
         try:
             for version in dict.fromkeys([*readable, self._version]):
@@ -390,7 +233,7 @@ class Migration:
         """
         path = self._path(reference, self._version)
         obj = self._client.call("GET", path)
-        current = _reference(self.crd, obj)
+        current = reference_to(self.crd, obj)
         if current.resource_version != reference.resource_version and not current.other_versions:
             return self._save(path, {})
         conversion = self._converter.convert(path, obj)
@@ -409,7 +252,7 @@ class Migration:
     def _save(self, path: str, metadata: JsonObject) -> MigrationResult:
         """Patch an object's metadata, and check the response. Raises `ApiError`."""
         response = self._client.call("PATCH", path, {"metadata": metadata}, content_type=MERGE_PATCH)
-        written, converts = _reference(self.crd, response), "managedFields" in metadata
+        written, converts = reference_to(self.crd, response), "managedFields" in metadata
         if written.other_versions:
             return MigrationResult(written=1, failures=["its managedFields still name another version"])
         if converts and written.resource_version == metadata["resourceVersion"]:
@@ -439,13 +282,6 @@ def _in_parallel(
         threads.shutdown(cancel_futures=True)
 
 
-def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
-    _require(obj, "metadata.uid", "metadata.resourceVersion")
-    meta = obj["metadata"]
-    others = frozenset(entry_versions(obj) - {storage_version(crd), _write_version(crd)})
-    return ObjectReference(meta.get("namespace", ""), meta["name"], meta["uid"], meta["resourceVersion"], others)
-
-
 def _explain(error: ApiError) -> str:
     """Return an error's message, with the remedy if the object's namespace was finalized while it had objects."""
     if error.code == HTTPStatus.NOT_FOUND and (error.status.get("details") or {}).get("kind") == "namespaces":
@@ -453,51 +289,22 @@ def _explain(error: ApiError) -> str:
     return str(error)
 
 
-def _version_schemas(crd: JsonObject) -> dict[str, Structural]:
-    """Return the schema of each version. The server neither prunes nor defaults with ``preserveUnknownFields``."""
-    if crd["spec"].get("preserveUnknownFields"):
-        return {version["name"]: Structural(preserve_unknown_fields=True) for version in crd["spec"]["versions"]}
-    return {version["name"]: structural.build(version_schema(version) or {}) for version in crd["spec"]["versions"]}
-
-
-def _stored_versions(crd: JsonObject) -> list[str]:
-    return (crd.get("status") or {}).get("storedVersions") or []
-
-
-def _served_versions(crd: JsonObject) -> list[str]:
-    return versions.sort_by_priority([version["name"] for version in crd["spec"]["versions"] if version["served"]])
-
-
-def _write_version(crd: JsonObject) -> str | None:
-    """Choose the API version for a migration's write requests, or return None if the CRD serves no version.
-
-    The storage version is preferred, because another version's schema might prune fields.
-    """
-    served = _served_versions(crd)
-    return storage_version(crd) if storage_version(crd) in served else next(iter(served), None)
-
-
-def _collection_path(crd: JsonObject, version: str, namespace: str = "") -> str:
-    scope = f"/namespaces/{namespace}" if namespace else ""
-    return f"/apis/{crd['spec']['group']}/{version}{scope}/{crd['status']['acceptedNames']['plural']}"
-
-
 def _trim_stored_versions(client: Client, crd: JsonObject) -> list[str]:
     """Finish a migration by removing the old versions from a CRD's ``status.storedVersions``.
 
     Returns an empty list on success, or else a list with the error message.
     """
-    path = f"{_CRDS}/{crd['metadata']['name']}"
+    path = f"{CRDS}/{crd['metadata']['name']}"
     status = {"storedVersions": [storage_version(crd)]}
     try:
         latest = client.call("GET", path)
-        _require(latest, "metadata.resourceVersion")
+        require(latest, "metadata.resourceVersion")
         current = latest["metadata"]
         # A CRD that was deleted and created again can have the same generation.
         if any(current.get(key) != crd["metadata"].get(key) for key in ("uid", "generation")):
             return ["the CRD was modified during the migration; storedVersions is unchanged"]
         patch = {"metadata": {"resourceVersion": current["resourceVersion"]}, "status": status}
-        stored = _stored_versions(_checked(client.call("PATCH", f"{path}/status", patch, content_type=MERGE_PATCH)))
+        stored = stored_versions(checked(client.call("PATCH", f"{path}/status", patch, content_type=MERGE_PATCH)))
     except ApiError as error:
         return [str(error)]
     return [] if stored == status["storedVersions"] else [f"the server has kept storedVersions as {', '.join(stored)}"]

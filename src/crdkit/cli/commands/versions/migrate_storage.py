@@ -13,7 +13,7 @@ from crdkit.checkers.remote.client import ApiError, Client, Unreachable
 from crdkit.checkers.remote.kubeconfig import ConfigError, find_context, load_context
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import counted
-from crdkit.checkers.versions.migration import migrator
+from crdkit.checkers.versions.migration import crds, migrator
 from crdkit.checkers.versions.migration.migrator import Migration
 from crdkit.cli import options, reporting
 
@@ -55,7 +55,7 @@ def migrate_storage(
         load = partial(load_context, [kubeconfig]) if kubeconfig else find_context
         config = load(context, is_directory_trusted=True)  # This command reads no checkout.
         with contextlib.closing(Client(config)) as client:
-            migrations = [Migration(client, crd) for crd in migrator.find_crds(client, names)]
+            migrations = [Migration(client, crd) for crd in crds.find_crds(client, names)]
             if not migrations:
                 reporting.echo("nothing to migrate")
             ready = [migration for migration in migrations if _is_served(client, migration)]
@@ -71,7 +71,7 @@ def migrate_storage(
 
 def _is_served(client: Client, migration: Migration) -> bool:
     """Return whether the server uses a CRD's storage version, and print the reason if it does not."""
-    if reason := migrator.wait_until_served(client, migration.crd):
+    if reason := crds.wait_until_served(client, migration.crd):
         reporting.warn(f"{migration.crd['metadata']['name']}: {reason}")
     return not reason
 
@@ -80,11 +80,11 @@ def _report_losses(client: Client, migration: Migration) -> bool:
     """Print the fields that a CRD's objects or their field managers may lose, and return whether there are any."""
     crd = migration.crd
     name = crd["metadata"]["name"]
-    losses = migrator.predict_losses(crd)
+    losses = crds.predict_losses(crd)
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")
         try:
-            objects = migrator.scan(client, crd, progress.advance)
+            objects = crds.scan(client, crd, progress.advance)
         except ApiError as error:
             reporting.warn(f"{name}: cannot check what would be lost: {error}")
             _advise(name, [str(error)])
@@ -116,24 +116,24 @@ def _migrate(client: Client, migration: Migration, *, dry_run: bool, force: bool
     """Migrate one CRD, or only report on it in a dry run. Return whether nothing is left to migrate."""
     crd = migration.crd
     name = crd["metadata"]["name"]
-    target = migrator.storage_version(crd)
+    target = crds.storage_version(crd)
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")
         try:
-            objects = migrator.scan(client, crd, progress.advance)
+            objects = crds.scan(client, crd, progress.advance)
         except ApiError as error:
             reporting.warn(f"{name}: {error}")
             return False
         if dry_run:
             count = sum(bool(reference.other_versions) for reference in objects)
-            if not (count or migrator.needs_migration(crd)):
+            if not (count or crds.needs_migration(crd)):
                 reporting.echo(f"{name}: nothing to migrate")
                 return True
             stored = ", ".join(crd["status"]["storedVersions"])
             reporting.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {target}")
             if count:
                 reporting.echo(f"{name}: the managedFields of {counted(count, 'object')} name another version")
-            return not (objects and (migrator.needs_migration(crd) or migrator.has_stale_entries(crd, objects)))
+            return not (objects and (crds.needs_migration(crd) or crds.has_stale_entries(crd, objects)))
         progress.begin(f"Migrating {name}", len(objects))
         result = migration.run(objects, progress.advance, force=force)
     for failure in result.failures:
