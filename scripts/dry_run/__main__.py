@@ -16,7 +16,7 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.sources import read_source
 from scripts.control_plane.processes import control_plane
 from scripts.differential.servers import RELEASE
-from scripts.dry_run.judge import Judge
+from scripts.dry_run.comparison import Comparison
 
 
 def main() -> None:
@@ -24,22 +24,22 @@ def main() -> None:
     parser.add_argument("paths", nargs="*", type=Path, metavar="PATH")
     parser.add_argument("--spellings", type=int, default=500, help="the number of generated files")
     parser.add_argument("--seed", type=int, default=0)
-    parser.add_argument("--crdkit", help="the program to judge, if not the one of this environment")
+    parser.add_argument("--crdkit", help="the program to test, if not the one of this environment")
     options = parser.parse_args()
     directory = Path(tempfile.mkdtemp(prefix="crdkit-dry-run-")).resolve()
     with control_plane(RELEASE) as plane:
         crdkit = [options.crdkit] if options.crdkit else [sys.executable, "-m", "crdkit"]
-        judge = Judge(plane, directory, crdkit, options.seed)
-        judge.compare_spellings(options.spellings)
+        comparison = Comparison(plane, directory, crdkit, options.seed)
+        comparison.compare_spellings(options.spellings)
         for path in options.paths:
             if (path / "Chart.yaml").exists():
-                judge.compare_chart(path.resolve())
+                comparison.compare_chart(path.resolve())
             else:
                 values = [document.value for document in documents.objects(read_source(str(path)))]
-                judge.compare_manifests([value for value in values if {"kind", "metadata"} <= value.keys()])
-    counts = ", ".join(f"{count} {sort}" for sort, count in sorted(judge.tally.counts.items()))
-    print(*judge.tally.differences, counts, sep="\n")
-    if judge.tally.differences:
+                comparison.compare_manifests([value for value in values if {"kind", "metadata"} <= value.keys()])
+    counts = ", ".join(f"{count} {sort}" for sort, count in sorted(comparison.tally.counts.items()))
+    print(*comparison.tally.differences, counts, sep="\n")
+    if comparison.tally.differences:
         sys.exit(f"The files are in {directory}.")
     shutil.rmtree(directory)
 

@@ -17,7 +17,7 @@ _POD_REJECTED: Final = "its pods cannot be created"
 
 
 class Verdict(NamedTuple):
-    """What a program says about a file or a chart."""
+    """The result that a program reports for a file or a chart."""
 
     error: str = ""
     is_unchecked: bool = False

@@ -11,7 +11,7 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.sources import read_source
 from scripts.control_plane.processes import control_plane
 from scripts.differential.servers import IS_AVAILABLE, RELEASE
-from scripts.dry_run.judge import Judge
+from scripts.dry_run.comparison import Comparison
 from scripts.dry_run.verdicts import Tally, Verdict
 from scripts.support import ROOT
 from tests.support.checkers.repository import deployment, obj
@@ -30,12 +30,12 @@ def test_no_verdict_differs(tmp_path: Path) -> None:
     manifests = [document.value for document in documents.objects(found)]
     manifests += [deployment(), obj("Service", "a", metadata={"namespace": "shop"}, spec={"ports": [{"port": 80}]})]
     with control_plane(RELEASE) as plane:
-        judge = Judge(plane, tmp_path, [sys.executable, "-m", "crdkit"], seed=0)
-        judge.compare_spellings(100)
-        judge.compare_chart(ROOT / "tests/clients/workload_chart")
-        judge.compare_manifests(manifests)
-    assert judge.tally.differences == []
-    assert min(judge.tally.counts["both accept"], judge.tally.counts["both reject"]) > 20
+        comparison = Comparison(plane, tmp_path, [sys.executable, "-m", "crdkit"], seed=0)
+        comparison.compare_spellings(100)
+        comparison.compare_chart(ROOT / "tests/clients/workload_chart")
+        comparison.compare_manifests(manifests)
+    assert comparison.tally.differences == []
+    assert min(comparison.tally.counts["both accept"], comparison.tally.counts["both reject"]) > 20
 
 
 @pytest.mark.parametrize(
@@ -48,7 +48,7 @@ def test_no_verdict_differs(tmp_path: Path) -> None:
         (Verdict("invalid"), Verdict("wrong"), "both reject"),
     ],
 )
-def test_the_judge_notices_a_difference(real: Verdict, ours: Verdict, sort: str) -> None:
+def test_the_comparison_notices_a_difference(real: Verdict, ours: Verdict, sort: str) -> None:
     tally = Tally()
     tally.add("a.yaml", real, ours)
     assert (dict(tally.counts), len(tally.differences)) == ({sort: 1}, sort.startswith("false"))

@@ -75,9 +75,13 @@ class Choice:
 
 def default_configurations() -> dict[Any, Any]:
     """Return the default ``Configuration`` of each official client that has loaded one, by its class."""
-    classes = filter(None, (_imported(f"{package}.client:Configuration") for package in OFFICIAL_CLIENTS))
-    defaults = {each: getattr(each, "_default", None) for each in classes}
-    return {each: default for each, default in defaults.items() if default and default.host not in _UNCONFIGURED_HOSTS}
+    defaults = {}
+    for package in OFFICIAL_CLIENTS:
+        configuration_class = _imported(f"{package}.client:Configuration")
+        default = getattr(configuration_class, "_default", None)
+        if default and default.host not in _UNCONFIGURED_HOSTS:
+            defaults[configuration_class] = default
+    return defaults
 
 
 def restore_configurations(configurations: Mapping[Any, Any], url: str) -> None:

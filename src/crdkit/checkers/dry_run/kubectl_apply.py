@@ -150,7 +150,8 @@ class _Merge(NamedTuple):
         merged = []
         for key, item in desired_items.items():
             if self._is_skipped(item) and self.keys[path] in item:  # kubectl rejects an item without its merge key.
-                merged += [live_items[key]] if key in live_items else []
+                if key in live_items:
+                    merged.append(live_items[key])
             elif key in live_items and isinstance(item, dict):
                 merged.append(self.maps(live_items[key], previous_items.get(key), item, path))
             else:

@@ -83,8 +83,12 @@ def _api_versions(client: Client, root: str) -> Iterator[tuple[str, list[tuple[s
 
 def _aggregated_kind(entry: Json) -> tuple[str, ServedKind]:
     is_namespaced = string_at(entry, "scope") == "Namespaced"
-    others = frozenset(string_at(each, "responseKind", "kind") for each in items_at(entry, "subresources")) - {""}
-    served = ServedKind(string_at(entry, "resource"), is_namespaced, "get" in items_at(entry, "verbs"), others)
+    is_readable = "get" in items_at(entry, "verbs")
+    subresource_kinds = set()
+    for subresource in items_at(entry, "subresources"):
+        if kind := string_at(subresource, "responseKind", "kind"):
+            subresource_kinds.add(kind)
+    served = ServedKind(string_at(entry, "resource"), is_namespaced, is_readable, frozenset(subresource_kinds))
     return string_at(entry, "responseKind", "kind"), served
 
 

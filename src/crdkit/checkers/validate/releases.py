@@ -56,7 +56,7 @@ class Release:
     is_new: bool = False
     """Whether this is known to be an install: the release's name is given, and no object belongs to it."""
     has_full_history: bool = False
-    """Whether Helm keeps as many revisions as it does by default, and so deletes a record before it adds one."""
+    """Whether the revision is so high that Helm, with its default history, deletes a record before it adds one."""
 
     def recorded(self, live: JsonObject) -> JsonObject | None:
         """Return the manifest from which Helm has last written an object, or None if the record has none."""

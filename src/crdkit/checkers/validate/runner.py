@@ -2,7 +2,8 @@
 
 A *step* is a manifest with its `plan.Role`. *Context* is the objects that affect others, such as CRDs, Namespaces and
 policies. Context is stored, and all other objects are dry runs. A step for an object that already exists is only
-stored (`Runner._add_existing`). This is what happens to a manifest of the input (`Runner._check`):
+stored (`Runner._add_existing`). The quotas of a live cluster are stored anew before each dry run.
+This is what happens to a manifest of the input (`Runner._check`):
 
 1. `_skip_reason`: it is skipped if it cannot be checked, for example because its CRD is missing.
 2. `_prepared`: if it is an update, the unknown values in the old manifest get guesses.

@@ -92,11 +92,16 @@ class Cover:
     def __exit__(self, *exception: object) -> None:
         self._cleanup.close()
 
+    @property
+    def _has_test_server(self) -> bool:
+        """Whether a block of `leading_to` is active. Nothing else sets this variable."""
+        return "KUBECACHEDIR" in self._variables
+
     def refresh(self) -> None:
         """Make kubectl and Helm forget the test server's APIs, and copy its kubeconfig to ``~/.kube`` again."""
         if os.path.lexists(cache := self._kubeconfig.with_name("cache")):
             shutil.rmtree(cache, ignore_errors=True)
-        if self.is_hiding and "KUBECACHEDIR" in self._variables:
+        if self.is_hiding and self._has_test_server:
             _overwrite(self._kubeconfig, _read(self._variables["KUBECONFIG"]))
 
     @contextmanager
@@ -125,7 +130,7 @@ class Cover:
         has_own_home = environment.get("HOME") not in (None, self._original.get("HOME"), self._variables.get("HOME"))
         missing = set() if has_own_home else {name for name in self._variables if not environment.get(name)}
         variables = self._variables
-        if "KUBECACHEDIR" in variables and (chosen := os.environ.get("KUBECONFIG")) and not self._names_hidden(chosen):
+        if self._has_test_server and (chosen := os.environ.get("KUBECONFIG")) and not self._names_hidden(chosen):
             variables = variables | {"KUBECONFIG": chosen}  # The test may have chosen another user.
         return result | {name: value for name, value in variables.items() if name in copied | missing}
 
@@ -291,7 +296,7 @@ def _user_kubeconfigs(search_path: str) -> list[Path]:
 
 
 def _other_kubeconfigs(directory: Path) -> list[str]:
-    """Return the files in ``~/.kube`` and in its subdirectories that have clusters."""
+    """Return the text files below ``~/.kube`` with the word "clusters". Caches and linked directories are skipped."""
     found = []
     for parent, subdirectories, names in os.walk(directory):
         subdirectories[:] = [name for name in subdirectories if "cache" not in name]

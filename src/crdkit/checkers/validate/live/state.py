@@ -24,7 +24,7 @@ POD: Final = GroupKind("", "Pod")
 
 @record
 class ClusterState:
-    """What is known about a cluster. `objects.read` fills it in."""
+    """The APIs, objects and settings of a live cluster. `objects.read` populates it."""
 
     discovery: Discovery
     namespace: str

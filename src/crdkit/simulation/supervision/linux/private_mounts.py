@@ -38,8 +38,10 @@ def mounted(sources: Mapping[Path, Path], staging: Path) -> Iterator[bool]:
     try:
         yield True
     finally:
-        # A program that is still running keeps the mounts. So would a thread, which matters unless this process ends.
-        if not (_has_threads() and threading.main_thread().is_alive()):
+        # Unmounting in a copy of the namespace leaves the mounts to the programs that are still running. Other threads
+        # would stay behind with those, so the copy is made only if there are none, or if this process is ending.
+        is_ending = not threading.main_thread().is_alive()
+        if is_ending or not _has_threads():
             with suppress(OSError):  # A test has dropped the capability, so the mounts stay in any case.
                 namespaces.unshare(namespaces.Namespace.MOUNT)
         for point in reversed(points):
@@ -104,7 +106,7 @@ def _enter_namespace_with_all_users() -> None:
 def _own_ssh_configuration(staging: Path) -> dict[Path, Path]:
     """Copy the configuration files of ssh that belong to root, and return the copy of each.
 
-    In a user namespace they belong to nobody. ssh would then refuse to start, and with it git.
+    In a user namespace they belong to nobody. ssh would then reject them, and git would fail too.
     """
     copies: dict[Path, Path] = {}
     files = [(path, path.parent) for path in (Path("/etc/ssh/ssh_config"), Path(os.path.expanduser("~/.ssh/config")))]  # noqa: PTH111

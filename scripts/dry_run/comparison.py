@@ -21,12 +21,12 @@ _SETTINGS: Final = ("CustomResourceDefinition", "Namespace", "PriorityClass", "R
 _NOT_STORED: Final = ("APIService", "WebhookConfiguration", "AdmissionPolicy", "AdmissionPolicyBinding")
 """The ends of the kinds that would keep a server without pods from accepting other objects."""
 _METHODS: Final = {"client-side": (), "server-side": ("--server-side",)}
-_NAMESPACE: Final = "judged"
+_NAMESPACE: Final = "compared"
 """The namespace of each context, and the only one in which the developer has rights."""
 _FILES_PER_PROCESS: Final = 1000
 
 
-class Judge:
+class Comparison:
     """Compares verdicts on a control plane, and counts them in ``tally``. Its files go into ``directory``."""
 
     def __init__(self, plane: ControlPlane, directory: Path, crdkit: Sequence[str], seed: int) -> None:
@@ -77,8 +77,8 @@ class Judge:
         """
         values = self._directory / "no-values.yaml"
         values.write_text("{}\n")
-        options = [f"--helm-values={values}", "--helm-option=--name-template=judged", "--helm-option=--no-hooks"]
-        upgrade = ["helm", "upgrade", "--install", "--no-hooks", "judged", chart]
+        options = [f"--helm-values={values}", "--helm-option=--name-template=compared", "--helm-option=--no-hooks"]
+        upgrade = ["helm", "upgrade", "--install", "--no-hooks", "compared", chart]
         for user in ("developer", "administrator", "administrator"):
             programs = self._users[user]
             ours = programs.crdkit_verdicts([chart], *options)[chart]
@@ -86,7 +86,7 @@ class Judge:
             if not real.error and user == "administrator":
                 real = programs.verdict(*upgrade)
             self.tally.add(f"{chart}, as the {user}", real, ours)
-        self._admin.run("helm", "uninstall", "--no-hooks", "judged")
+        self._admin.run("helm", "uninstall", "--no-hooks", "compared")
 
     def _compare_objects(self, label: str, manifests: Iterable[Manifest], user: str, method: str) -> None:
         files = [(str(each["metadata"].get("name")), json.dumps(each).encode()) for each in manifests]
