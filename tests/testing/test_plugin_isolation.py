@@ -143,6 +143,47 @@ def test_a_module_that_loads_on_import(apiserver, number):
     import loads_on_import
     assert user() == "admin"
 """
+SAME_CHOICE = """
+import os
+from unittest import mock
+import pytest
+from kubernetes import client, config
+
+def choose(server, way):
+    path = server.kubeconfig_for("default")
+    return server.redirect_clients(path) if way == "redirection" else mock.patch.dict(os.environ, KUBECONFIG=str(path))
+
+def user():
+    config.load_kube_config()
+    return client.AuthenticationV1Api().create_self_subject_review({}).status.user_info.username.rpartition(":")[2]
+
+@pytest.fixture(scope="class")
+def narrow(apiserver_session):
+    with choose(apiserver_session, "NARROW"):
+        yield
+
+@pytest.fixture(scope="module")
+def wide(apiserver_session):
+    with choose(apiserver_session, "WIDE"):
+        yield
+
+@pytest.fixture(scope="module")
+def unrelated():
+    pass
+
+class TestClass:
+    def test_first(self, apiserver, narrow):
+        assert user() == "default"
+
+    def test_without_a_reset(self, narrow, unrelated):
+        assert user() == "default"
+
+    def test_both(self, apiserver, narrow, wide):
+        assert user() == "default"
+
+def test_later(apiserver, wide):
+    assert user() == "default"
+"""
 CACHES = """
 import subprocess
 import kr8s, pytest
@@ -247,10 +288,12 @@ def test_a_program_that_outlives_pytest_stays_protected(rights: Rights, decoy: D
 
 
 @pytest.mark.parametrize("rights", Rights)
-@pytest.mark.parametrize("name", ["prod.yaml", "clusters/prod"])
+@pytest.mark.parametrize("name", ["prod.yaml", "clusters/prod", "linked/prod"])
 def test_other_kubeconfigs_are_hidden_without_a_default_one(name: str, rights: Rights, decoy: Decoy, tmp_path: Path):
     machine = Machine(tmp_path, decoy, rights)
     (machine.home / ".kube/config").unlink()
+    (machine.home / ".kube/linked").symlink_to(machine.project)
+    (machine.home / ".kube/circle").symlink_to(".")
     decoy.write_kubeconfig(machine.home / ".kube" / name)
     test = f"import os\ndef test_it(apiserver): assert not os.path.exists(os.path.expanduser('~/.kube/{name}'))"
     (machine.project / "test_it.py").write_text(test)
@@ -270,6 +313,13 @@ def test_the_modes_of_files_still_count_for_an_ordinary_user(decoy: Decoy, tmp_p
 def test_each_test_has_the_identity_that_it_chose(tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(IDENTITIES)
     (tmp_path / "loads_on_import.py").write_text("import kubernetes; kubernetes.config.load_kube_config()")
+    process = run_pytest(tmp_path)
+    assert process.returncode == 0, process.stdout
+
+
+@pytest.mark.parametrize(("narrow", "wide"), [("redirection", "variable"), ("variable", "redirection")])
+def test_a_fixture_keeps_a_user_that_a_narrower_one_had_chosen_first(narrow: str, wide: str, tmp_path: Path) -> None:
+    (tmp_path / "test_it.py").write_text(SAME_CHOICE.replace("NARROW", narrow).replace("WIDE", wide))
     process = run_pytest(tmp_path)
     assert process.returncode == 0, process.stdout
 

@@ -21,10 +21,11 @@ if TYPE_CHECKING:
 _IS_PROTECTED: Final = pytest.StashKey[bool]()
 _CONFIGURATIONS: Final = pytest.StashKey[dict[object, dict[Any, Any]]]()
 """For each fixture that outlasts a test, the default configurations of the official clients that it has loaded."""
-_CHOICES: Final = pytest.StashKey[dict[object, "Choice"]]()
+_CHOICES: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", "Choice"]]()
 """For each such fixture, the kubeconfig that it has made the default."""
 _UNFINISHED: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", Any]]()
 """The fixtures that are set up, each with its request."""
+_SCOPES: Final = ("function", "class", "module", "package", "session")
 
 
 def protect(config: pytest.Config) -> None:
@@ -84,21 +85,43 @@ def pytest_fixture_setup(
     request.addfinalizer(partial(unfinished.pop, fixturedef, None))
     if request.scope == "function":
         return (yield)
-    from crdkit.testing.redirect import Choice, default_configurations
+    from crdkit.testing.redirect import default_configurations
 
-    kubeconfig = os.environ.get("KUBECONFIG")
     choices = stash.setdefault(_CHOICES, {})
     request.addfinalizer(lambda: choices.pop(fixturedef).end() if fixturedef in choices else None)
     before = default_configurations()
     loaded = stash.setdefault(_CONFIGURATIONS, {})
     request.addfinalizer(partial(loaded.pop, fixturedef, None))
     try:
-        return (yield)
+        with _noting_choice(fixturedef, choices):
+            return (yield)
     finally:
-        if os.environ.get("KUBECONFIG") not in (kubeconfig, None):
-            choices[fixturedef] = Choice()
         if new := {key: value for key, value in default_configurations().items() if value is not before.get(key)}:
             loaded[fixturedef] = new
+
+
+@contextmanager
+def _noting_choice(fixture: pytest.FixtureDef[Any], choices: dict[pytest.FixtureDef[Any], Choice]) -> Generator[None]:
+    """Add to ``choices`` the kubeconfig that a fixture makes the default during a ``with`` block.
+
+    The choices of narrower fixtures are undone for the block. The fixture outlasts them, and may choose the same file.
+    """
+    from crdkit.simulation.supervision.user_clusters import set_environment
+    from crdkit.testing.redirect import Choice
+
+    present = inherited = os.environ.get("KUBECONFIG")
+    for other, choice in reversed(choices.items()):
+        if _SCOPES.index(other.scope) >= _SCOPES.index(fixture.scope):
+            break
+        inherited = choice.replaced
+    set_environment({"KUBECONFIG": inherited})
+    try:
+        yield
+    finally:
+        if (chosen := os.environ.get("KUBECONFIG")) == inherited:
+            set_environment({"KUBECONFIG": present})
+        elif chosen is not None:
+            choices[fixture] = Choice(inherited)
 
 
 @contextmanager

@@ -48,9 +48,13 @@ def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
 
 
 class Choice:
-    """The kubeconfig that is the default at present, through `redirect_clients` or only through ``KUBECONFIG``."""
+    """The kubeconfig that is the default at present, through `redirect_clients` or only through ``KUBECONFIG``.
 
-    def __init__(self) -> None:
+    ``replaced`` is the value that the variable had before.
+    """
+
+    def __init__(self, replaced: str | None) -> None:
+        self.replaced = replaced
         self._search_path = os.environ["KUBECONFIG"]
         self._is_redirection = self._search_path == os.environ.get(user_clusters.TEST_KUBECONFIG_VARIABLE)
         self._servers = connection_guard.configured_clusters(self._search_path.split(os.pathsep))

@@ -80,6 +80,12 @@ MARKED = baseline.encode([ERROR, BROKEN])
 UNMARKED = json.dumps({"findings": json.loads(MARKED)["findings"]}, indent=2).encode()
 
 
+@pytest.mark.parametrize("version", [None, 0, "1", True])
+def test_invalid_version_is_not_taken_for_a_newer_one(version: object) -> None:
+    with pytest.raises(ValueError, match="of a baseline must be a number"):
+        baseline.Baseline(json.dumps({"format": baseline.FORMAT, "version": version, "findings": []}).encode())
+
+
 def test_baseline_has_a_marker_and_a_version() -> None:
     assert json.loads(baseline.encode([])) == {"format": "crdkit-baseline", "version": 1, "findings": []}
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
-from crdkit.simulation.supervision.user_clusters import DEAD_END, Cover
+from crdkit.simulation.supervision.user_clusters import DEAD_END, Cover, changed_environment
 from tests.support.decoy import Decoy, Machine, Rights
 from tests.support.programs import require_user_namespaces
 from tests.support.requirements import Requirement
@@ -61,6 +61,14 @@ def test_the_variables_of_a_child(home: Path, decoy: Decoy, monkeypatch: pytest.
         chosen = {"KUBECONFIG": "other", "HELM_KUBEAPISERVER": "https://other"}
         assert cover.for_child(chosen).items() >= chosen.items()
         assert cover.for_child({"HOME": "/other"}) == {"HOME": "/other"}
+
+
+def test_a_child_with_earlier_variables_gets_the_chosen_user(home: Path, decoy: Decoy) -> None:
+    decoy.write_kubeconfig(home / ".kube/config")
+    with Cover() as cover:
+        from_import = dict(os.environ)
+        with cover.leading_to("administrator"), changed_environment({"KUBECONFIG": "account"}):
+            assert cover.for_child(from_import)["KUBECONFIG"] == "account"
 
 
 @pytest.mark.parametrize(

@@ -137,7 +137,9 @@ def _check_version(data: bytes) -> bool:
         version = int(marker[1])
     else:
         return False
-    if version != VERSION:
+    if type(version) is not int or version < 1:
+        raise ValueError(f'the "version" of a baseline must be a number, such as {VERSION}')
+    if version > VERSION:
         raise ValueError(f"the baseline has version {version}: this crdkit reads up to {VERSION}, use a newer one")
     return True
 

@@ -51,6 +51,8 @@ _MACHINE_KUBECONFIGS: Final = ("/etc/rancher/k3s/k3s.yaml",)  # k3s' kubectl rea
 _PROXY_VARIABLES: Final = ("http_proxy", "https_proxy", "all_proxy")
 _START_BYTES: Final = 65536
 """How much of a file is read to see whether it is a kubeconfig. People also keep programs in ``~/.kube``."""
+_MAX_DEPTH: Final = 3
+"""The levels of directories below ``~/.kube`` that are searched. A link may lead to a large tree, or in a circle."""
 _MARKER: Final = ".crdkit"
 """The file by which a substitute for ``~/.kube`` is recognized."""
 
@@ -124,7 +126,8 @@ class Cover:
         if not self._variables:
             return dict(environment)
         copied = {name for name, value in environment.items() if value == self._original.get(name)}
-        if self._names_hidden(environment.get("KUBECONFIG", "")):
+        kubeconfig = environment.get("KUBECONFIG", "")
+        if kubeconfig == str(self._kubeconfig) or self._names_hidden(kubeconfig):
             copied.add("KUBECONFIG")
         result = {name: value for name, value in environment.items() if not (name in copied and is_overriding(name))}
         has_own_home = environment.get("HOME") not in (None, self._original.get("HOME"), self._variables.get("HOME"))
@@ -186,7 +189,8 @@ class Cover:
         from crdkit.simulation.supervision.linux import private_mounts
 
         directories = [home / ".kube" for home in _homes() if os.path.isdir(home / ".kube")]  # noqa: PTH112 (it may be out of reach)
-        sources = {path: self._kubeconfig for path in self.kubeconfigs if path.parent not in directories}
+        elsewhere = (path for path in self.kubeconfigs if not any(map(path.is_relative_to, directories)))
+        sources = dict.fromkeys(elsewhere, self._kubeconfig)
         sources |= dict.fromkeys(directories, self._kubeconfig.parent)
         if self._is_in_pod:  # Some clients take even an empty directory of this name for a pod's.
             sources[Path(SERVICE_ACCOUNT).parent] = Path(tempfile.mkdtemp(dir=self._directory))
@@ -239,16 +243,17 @@ def proxies() -> list[str]:
 
 @contextmanager
 def changed_environment(variables: Mapping[str, str | None]) -> Iterator[None]:
-    """Set or, with None, remove some variables of this process during a ``with`` block."""
+    """Call `set_environment`, and undo that at the end of a ``with`` block."""
     previous = {name: os.environ.get(name) for name in variables}
-    _set_environment(variables)
+    set_environment(variables)
     try:
         yield
     finally:
-        _set_environment(previous)
+        set_environment(previous)
 
 
-def _set_environment(variables: Mapping[str, str | None]) -> None:
+def set_environment(variables: Mapping[str, str | None]) -> None:
+    """Set or, with None, remove some variables of this process."""
     for name, value in variables.items():
         if value is None:
             os.environ.pop(name, None)
@@ -296,10 +301,11 @@ def _user_kubeconfigs(search_path: str) -> list[Path]:
 
 
 def _other_kubeconfigs(directory: Path) -> list[str]:
-    """Return the text files below ``~/.kube`` with the word "clusters". Caches and linked directories are skipped."""
+    """Return the text files below ``~/.kube`` with the word "clusters", apart from those in caches."""
     found = []
-    for parent, subdirectories, names in os.walk(directory):
-        subdirectories[:] = [name for name in subdirectories if "cache" not in name]
+    for parent, subdirectories, names in os.walk(directory, followlinks=True):
+        is_deepest = len(Path(parent).relative_to(directory).parts) == _MAX_DEPTH
+        subdirectories[:] = [] if is_deepest else [name for name in subdirectories if "cache" not in name]
         for path in filter(os.path.isfile, (f"{parent}/{name}" for name in names)):
             with suppress(OSError), io.FileIO(path) as file:  # No client can read it either.
                 if b"clusters" in (start := file.read(_START_BYTES)) and b"\0" not in start:
