@@ -45,15 +45,6 @@ def pod(**spec: str) -> dict[str, object]:
     return obj("Pod", "a", spec={"containers": [{"name": "a", "image": "a"}], **spec})
 
 
-def quota(**hard: object) -> dict[str, object]:
-    return obj("ResourceQuota", "q", spec={"hard": hard})
-
-
-def enforce(apiserver: Server, **hard: int) -> None:
-    apiserver.apply(quota(**hard))
-    apiserver.wait_for("ResourceQuota", "q", lambda live: live.get("status", {}).get("used"))
-
-
 def read(*manifests: object) -> list[str]:
     with connect("cluster:") as cluster:
         state = ClusterState(cluster.discovery, cluster.namespace, apis=None)
@@ -126,13 +117,19 @@ def test_an_unknown_release_is_unchecked(monkeypatch: pytest.MonkeyPatch) -> Non
 def test_what_neither_the_cluster_nor_the_input_has_is_an_error(apiserver: Server) -> None:
     in_shop = obj("ConfigMap", "a", metadata=IN_SHOP)
     assert errors(in_shop) == ['namespaces "shop" not found']
-    assert errors(in_shop, obj("Namespace", "shop")) == []
+    assert errors(obj("Namespace", "shop"), in_shop) == []
+    assert errors(in_shop, obj("Namespace", "shop")) == [
+        'namespaces "shop" not found (move the Namespace up from line 4)'
+    ]
+    write({"a.yaml": in_shop, "b.yaml": obj("Namespace", "shop")})
+    assert validate("a.yaml", "b.yaml", "--against=cluster:")["findings"] == []
     assert errors(widget("a")) == ['no matches for kind "Widget" in version "example.com/v1"']
     assert errors(widget("a"), WIDGET_CRD) == []
     assert errors(pod(serviceAccountName="b")) == [
         'error looking up service account default/b: serviceaccount "b" not found'
     ]
-    assert errors(pod(serviceAccountName="b"), obj("ServiceAccount", "b")) == []
+    assert errors(obj("ServiceAccount", "b"), pod(serviceAccountName="b")) == []
+    assert "move the ServiceAccount up" in errors(pod(serviceAccountName="b"), obj("ServiceAccount", "b"))[0]
 
     apiserver.apply([obj("Namespace", "shop"), in_shop | {"metadata": in_shop["metadata"] | {"finalizers": ["a.b/c"]}}])
     apiserver.delete("Namespace", "shop")
@@ -229,26 +226,6 @@ def test_a_manifest_that_was_saved_from_another_version_is_an_error(apiserver: S
     assert errors(obj("ConfigMap", "a", metadata={"resourceVersion": "0"})) == []
     other = obj("ConfigMap", "a", metadata={"uid": "other"})
     assert errors(other) == ["metadata.uid: field is immutable (remove this field)"]
-
-
-def test_a_live_quota_applies_with_its_usage(apiserver: Server) -> None:
-    apiserver.apply(obj("Secret", "a"))
-    enforce(apiserver, secrets=1, pods=0)
-    assert errors(obj("Secret", "a"), deployment()) == []
-    assert "exceeded quota: q" in errors(obj("Secret", "b"))[0]
-    assert "exceeded quota: q" in errors(quota(secrets=1, pods=0), obj("Secret", "b"))[0]
-    assert errors(obj("Secret", "b"), quota(secrets=2, configmaps=9), obj("ConfigMap", "a")) == []
-    assert len(errors(quota(secrets="many"), obj("Secret", "b"))) == 1
-
-
-@needs_helm
-def test_a_release_needs_room_for_its_record_and_a_hook_for_one_copy(apiserver: Server) -> None:
-    hook = obj("Service", "a", metadata={"annotations": {"helm.sh/hook": "pre-upgrade"}}, spec={"ports": [{"port": 1}]})
-    write({"c/Chart.yaml": CHART, "c/templates/a.yaml": hook})
-    apiserver.request("POST", "/api/v1/namespaces/default/services", hook)
-    enforce(apiserver, services=2, secrets=0)  # The other Service is the API server's.
-    (finding,) = validate("c", "--against=cluster:")["findings"]
-    assert finding["message"].startswith("Helm cannot store the Secret of the release: exceeded quota: q")
 
 
 def test_a_service_must_fit_the_ranges_of_the_cluster(apiserver: Server) -> None:
@@ -358,6 +335,11 @@ def test_the_values_of_a_live_secret_are_still_compared(apiserver: Server) -> No
     assert errors(obj("Secret", "db", data={"password": ENCODED})) == []
     assert errors(obj("Secret", "db", stringData={"password": PASSWORD})) == []
     assert "immutable" in errors(obj("Secret", "db", stringData={"password": "new"}))[0]
+
+
+def test_a_manifest_for_the_record_of_a_release_is_checked_only_in_part(apiserver: Server) -> None:
+    apiserver.apply(obj("Secret", "r", type="helm.sh/release.v1", data={"release": ENCODED}))
+    assert "Helm's record of a release" in errors(obj("Secret", "r"), options="--fail-on=unchecked")[0]
 
 
 def test_a_live_policy_with_a_secret_as_its_parameter_is_unchecked(apiserver: Server) -> None:

@@ -2,7 +2,7 @@
 
 A *step* is a manifest with its `plan.Role`. *Context* is the objects that affect others, such as CRDs, Namespaces and
 policies. Context is stored, and all other objects are dry runs. A step for an object that already exists is only
-stored (`Runner._add_existing`). The quotas of a live cluster are stored anew before each dry run.
+stored (`Runner._add_existing`). `QuotaUsage` stores the quotas of a live cluster before each dry run.
 This is what happens to a manifest of the input (`Runner._check`):
 
 1. `_skip_reason`: it is skipped if it cannot be checked, for example because its CRD is missing.
@@ -34,9 +34,8 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds
 from crdkit.checkers.validate import assumptions, delivery, gate_hints
 from crdkit.checkers.validate.crd_sources import json_schemas
-from crdkit.checkers.validate.live import quotas
-from crdkit.checkers.validate.live.state import ClusterState
 from crdkit.checkers.validate.plan import VALIDATING_POLICY, Plan, Role, Step, is_test_file, missing_identity_field
+from crdkit.checkers.validate.quota_usage import QuotaUsage
 from crdkit.checkers.validate.sender import Sender
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.unknown_values import placeholders, secrets
@@ -51,7 +50,9 @@ class Runner:
         self, cluster: TargetCluster, steps: Sequence[Step], plan: Plan, settings: Settings, report: Report
     ) -> None:
         self._cluster = cluster
-        self._steps = steps
+        live = settings.cluster
+        self._quotas = QuotaUsage(cluster, steps, plan, live, settings) if live and live.quotas else None
+        self._steps = self._quotas.in_order(steps) if self._quotas else steps
         self._kinds = plan.kinds
         self._patches = plan.patches
         self._settings = settings
@@ -69,8 +70,8 @@ class Runner:
     async def run(self, advance: Callable[[], None]) -> None:
         """Apply all steps, calling ``advance`` after each one that is checked."""
         for index, step in enumerate(self._steps):
-            if self._settings.cluster and not step.is_context:  # Storing the context must not use them up.
-                await self._restore_quotas(step, self._settings.cluster)
+            if self._quotas and not step.is_context:  # Storing the context must not use them up.
+                await self._quotas.prepare(step)
             await self._run_step(step)
             # A step need not yield to the event loop. Yielding now and then is enough, and the interval is arbitrary.
             if index % 16 == 0:
@@ -81,16 +82,6 @@ class Runner:
             for path, message in self._cluster.policy_mistakes(policy):
                 self._report.findings.append(step.finding(path, f"{path}: type checking: {message}"))
         self._report.findings += await self._gate_hints.findings()
-
-    async def _restore_quotas(self, step: Step, state: ClusterState) -> None:
-        """Store the live quotas of a step's namespace. An object that is recreated, such as a hook, frees its share."""
-        recreated = None if step.previous else state.objects.get(step.key)
-        for quota in state.quotas.get(step.key.namespace, ()):
-            if recreated and (resource := self._cluster.find(recreated)):
-                name = str(resource.info.group_resource)
-                await self._cluster.restore_quota(quotas.without_usage_of(recreated, name, quota, self._settings.kube))
-            else:
-                await self._cluster.restore_quota(quota)
 
     async def _run_step(self, step: Step) -> None:
         """Check a manifest of the input, or store an existing object, unless ``--ignore-kind`` names its kind."""
@@ -123,6 +114,8 @@ class Runner:
         outcome = await self._sender.validate(prepared, store=self._must_store(step))
         if step.document.is_approximate:
             outcome = outcome._replace(result=assumptions.without_placeholder_errors(step.document, outcome.result))
+        elif self._quotas and outcome.result.object and not (outcome.guessed or step.document.is_unused):
+            self._quotas.charge(step, outcome.result.object)  # A made-up value must not reject other objects.
         uncertain = await assumptions.uncertain_errors(prepared, outcome.result, self._sender, self._settings)
         uncertain |= assumptions.patched_errors(prepared, outcome.result, self._patches)
         if self._settings.cluster:

@@ -39,7 +39,8 @@ def validate(
     plan = Plan(inputs, against, library or CRDLibrary(), settings.kube, settings.cluster)
     steps = overlays.assign(plan.steps)
     clusters = list(overlays.clusters(steps))
-    parts = batches.divide(clusters, settings.jobs if parallel.can_fork() else 1)
+    has_quotas = settings.cluster and settings.cluster.quotas  # Then an object depends on all that come before it.
+    parts = batches.divide(clusters, settings.jobs if parallel.can_fork() and not has_quotas else 1)
     is_parallel = settings.jobs > 1 and len(parts) > 1 and parallel.can_fork()
     progress.begin(f"Checking on {settings.kube}", len(parts) if is_parallel else len(inputs))
     advance = (NO_PROGRESS if is_parallel else progress).advance

@@ -17,7 +17,7 @@ from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.validate import releases, workloads
-from crdkit.checkers.validate.live import hiding, quotas, webhooks
+from crdkit.checkers.validate.live import hiding, webhooks
 from crdkit.checkers.validate.live.connection import LiveCluster
 from crdkit.checkers.validate.live.state import NAMESPACE, POD, ClusterState, service_account_of
 
@@ -50,7 +50,7 @@ def read(cluster: LiveCluster, inputs: Sequence[Input], state: ClusterState) -> 
     found = [*reader.versions_of(by_key), *reader.namespaces(namespaces), *reader.policies(), *reader.classes(by_key)]
     reader.check_service_accounts(by_key)
     state.objects.update((reader.key_of(obj), obj) for obj in found)
-    reader.read_quotas(namespaces, by_key)
+    reader.read_quotas(namespaces)
     reader.read_service_ranges(by_key)
     reader.check_webhooks(by_key)
     if any(document.origin.tool is Tool.HELM for document in manifests):
@@ -99,10 +99,10 @@ class _Reader:
             except _Forbidden:
                 self._note(key, "the object")
                 continue
+            if live and releases.is_record(live):  # It is never stored, so the manifest is checked as a create.
+                self._note(key, "Helm's record of a release")
             if live:
-                # Helm's record is never stored, and must be decoded.
-                is_secret = key.group_kind == _SECRET and not releases.is_record(live)
-                yield hiding.without_values(live, same) if is_secret else live
+                yield hiding.without_values(live, same) if key.group_kind == _SECRET else live
 
     def namespaces(self, wanted: Iterable[str]) -> Iterator[JsonObject]:
         """Yield some Namespaces, with their LimitRanges."""
@@ -172,8 +172,8 @@ class _Reader:
                 except _Forbidden:
                     self._note(key, "its ServiceAccount")
 
-    def read_quotas(self, namespaces: Iterable[str], manifests: Mapping[ObjectKey, list[JsonObject]]) -> None:
-        """Note the ResourceQuotas in some namespaces, with the limits that the manifests give them."""
+    def read_quotas(self, namespaces: Iterable[str]) -> None:
+        """Note the ResourceQuotas in some namespaces."""
         for name in sorted(filter(None, namespaces)):
             try:
                 found = self._list(GroupKind("", "ResourceQuota"), name)
@@ -181,9 +181,7 @@ class _Reader:
                 self._note(name, "ResourceQuotas")
                 continue
             for quota in found:
-                same = manifests.get(self.key_of(quota))
-                updated = quotas.with_limits_of(same[-1], quota) if same else quota
-                self._state.quotas.setdefault(name, []).append(updated)
+                self._state.quotas.setdefault(name, []).append(quota)
 
     def read_service_ranges(self, manifests: Mapping[ObjectKey, list[JsonObject]]) -> None:
         """Note the ranges of cluster IPs, if a Service chooses its address or its family."""

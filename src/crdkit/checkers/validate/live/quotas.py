@@ -21,14 +21,22 @@ def with_limits_of(manifest: JsonObject, quota: JsonObject) -> JsonObject:
     return quota | {"status": {"hard": hard, "used": used}}
 
 
-def without_usage_of(live: JsonObject, resource: str, quota: JsonObject, kube: KubeVersion) -> JsonObject:
-    """Return a quota as it is after the deletion of an object of a ``resource``, such as ``jobs.batch``."""
+def after_write(
+    quota: JsonObject, resource: str, old: JsonObject | None, new: JsonObject | None, kube: KubeVersion
+) -> JsonObject:
+    """Return a quota with its usage after an object of a ``resource``, such as ``jobs.batch``, has changed.
+
+    ``old`` is None for a create, and ``new`` for a deletion.
+    """
     from crdkit.apiserver.resources.core.quota import charging  # noqa: PLC0415 (few clusters have quotas)
 
     used = dict(mapping_at(quota, "status", "used"))
-    freed = dict.fromkeys(used, "0")
-    charging.count(freed, quota, resource, charging.Consumer(live, {}), kube)
-    subtract_lists(used, freed)
+    if old is not None:
+        freed = dict.fromkeys(used, "0")
+        charging.count(freed, quota, resource, charging.Consumer(old, {}), kube)
+        subtract_lists(used, freed)
+    if new is not None:
+        charging.count(used, quota, resource, charging.Consumer(new, {}), kube)
     return quota | {"status": mapping_at(quota, "status") | {"used": used}}
 
 

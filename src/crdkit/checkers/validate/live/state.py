@@ -40,7 +40,7 @@ class ClusterState:
     records: list[JsonObject] = field(default_factory=list)
     """The Secrets in which Helm records the releases of the input."""
     quotas: dict[str, list[JsonObject]] = field(default_factory=dict)
-    """The ResourceQuotas of each namespace, with their usage, and with the limits that the input gives them."""
+    """The ResourceQuotas of each namespace, with their limits and their usage."""
     service_ranges: list[str] = field(default_factory=list)
     """The range of cluster IPs of each family, if they are known."""
     webhooks: dict[ObjectKey, list[str]] = field(default_factory=dict)

@@ -1,16 +1,15 @@
 """Finds the hooks that need an object of their own release at a time when that object does not exist.
 
-A *release* is the objects of a chart. Its *schedule* says when each of them is created during an install or an upgrade.
+`order` has the *schedule* of a release, which says when each of its objects is created.
 Helm waits for a hook that is a Job or a Pod, so such a hook never gets an object that comes later. An object that the
 release does not define is assumed to exist.
 """
 
 from __future__ import annotations
 
-import enum
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.grouping import grouped
@@ -22,32 +21,14 @@ from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, Severity, field_text
-from crdkit.checkers.validate import updates, workloads
+from crdkit.checkers.validate import order, updates, workloads
 from crdkit.checkers.validate.assumptions import relation_finding
+from crdkit.checkers.validate.order import Creation, Phase
 from crdkit.checkers.validate.plan import Role, Step
 from crdkit.checkers.validate.relations import pod_needs
 
 Exists: TypeAlias = Callable[[Document], bool]
 """Returns whether the server on which a release is installed already has the object of a manifest."""
-
-
-class _Phase(enum.IntEnum):
-    CRDS = enum.auto()
-    PRE = enum.auto()
-    MAIN = enum.auto()
-    POST = enum.auto()
-
-
-class _Creation(NamedTuple):
-    """An entry of a schedule. Objects with the same phase and position are created together."""
-
-    step: Step
-    phase: _Phase
-    position: int = 0
-    event: str = ""
-    """The event for which the object is created, if it is a hook."""
-    is_temporary: bool = False
-    """Whether the object is deleted at the end of its phase."""
 
 
 _CRD: Final = GroupKind("apiextensions.k8s.io", "CustomResourceDefinition")
@@ -119,7 +100,7 @@ def _missing(
     release: Sequence[Step], operation: str, existing: Collection[ObjectKey], exists: Exists
 ) -> Iterator[Finding]:
     """Yield the findings for an ``operation``, ``install`` or ``upgrade``, in a cluster with ``existing`` objects."""
-    schedule = list(_schedule(release, operation))
+    schedule = list(order.schedule(release, operation))
     creations = grouped(schedule, lambda creation: _target(creation.step))
     defined = {_target(step): step for step in release if not step.document.is_unused}
     yield from _deleted_too_early(schedule, creations)
@@ -134,7 +115,7 @@ def _missing(
 
 
 def _deleted_too_early(
-    schedule: Sequence[_Creation], creations: Mapping[ObjectKey, Sequence[_Creation]]
+    schedule: Sequence[Creation], creations: Mapping[ObjectKey, Sequence[Creation]]
 ) -> Iterator[Finding]:
     """Yield a finding for each hook that an ordinary workload needs, but that is deleted before it is created."""
     for workload in (entry.step for entry in schedule if not entry.event):
@@ -143,7 +124,7 @@ def _deleted_too_early(
             continue
         for target, field in _pod_targets(workload, path).items():
             entries = creations.get(target)
-            if entries and all(entry.is_temporary and entry.phase is _Phase.PRE for entry in entries):
+            if entries and all(entry.is_temporary and entry.phase is Phase.PRE for entry in entries):
                 message = (
                     f"these pods need the hook {target.group_kind.kind} {target.name}, which its delete policy has "
                     "removed by then; remove hook-succeeded from that policy"
@@ -159,7 +140,7 @@ def _finding(step: Step, field: FieldPath, message: str, needed: Step) -> Findin
     return replace(finding, field=field_text(field))
 
 
-def _why_absent(creations: Sequence[_Creation], hook: _Creation, *, is_on_server: bool) -> str:
+def _why_absent(creations: Sequence[Creation], hook: Creation, *, is_on_server: bool) -> str:
     """Return why an object does not exist when a hook runs, and the remedy. Return "" if it exists then.
 
     ``creations`` are the entries of the schedule that create the object. Such an entry can also delete an object that
@@ -192,23 +173,3 @@ def _pod_targets(step: Step, path: FieldPath) -> dict[ObjectKey, FieldPath]:
     for field, kind, name in pod_needs.needs(paths.get(step.document.value, path), path):
         found.setdefault(ObjectKey(kind, "" if kind.kind.endswith("Class") else step.key.namespace, name), field)
     return found
-
-
-def _schedule(release: Sequence[Step], operation: str) -> Iterator[_Creation]:
-    """Yield the schedule of ``helm install`` or ``helm upgrade``."""
-    for step in release:
-        if not hooks.events(step.document):
-            yield _Creation(step, _Phase.CRDS if step.document.is_in_crds_directory else _Phase.MAIN)
-    for phase, event in ((_Phase.PRE, f"pre-{operation}"), (_Phase.POST, f"post-{operation}")):
-        selected = [step for step in _rendered_for(release, operation) if event in hooks.events(step.document)]
-        selected.sort(key=lambda step: hooks.order(step.document))
-        for position, step in enumerate(selected):
-            yield _Creation(step, phase, position, event, hooks.is_temporary(step.document))
-
-
-def _rendered_for(release: Sequence[Step], operation: str) -> list[Step]:
-    """Return the manifests for an operation. If an upgrade changes an object, the install's is create-only."""
-    if operation == "upgrade":  # An immutable Secret may be create-only although an upgrade renders it too.
-        return [step for step in release if not step.document.is_create_only or step.document.value.get("immutable")]
-    create_only = {step.key for step in release if step.document.is_create_only}
-    return [step for step in release if step.document.is_create_only or step.key not in create_only]

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA, ROOT
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.checkers.manifests.renderers.helm.flags import boolean_in
+from crdkit.checkers.manifests.renderers.helm.flags import CREATE_NAMESPACE, boolean_in
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.assumptions import relation_finding
@@ -16,9 +15,8 @@ from crdkit.checkers.validate.delivery import is_sent_by_helm
 from crdkit.checkers.validate.live import quotas
 from crdkit.checkers.validate.live.state import NAMESPACE, ClusterState
 from crdkit.checkers.validate.plan import Step
+from crdkit.checkers.validate.quota_usage import adds_record
 from crdkit.checkers.validate.settings import Settings
-
-_CREATE_NAMESPACE: Final = "--create-namespace"
 
 
 def findings(
@@ -30,7 +28,7 @@ def findings(
         namespace = ObjectKey(NAMESPACE, "", release[0].document.release_namespace)
         if namespace in state.absent:
             yield from _without_namespace(release, namespace, steps, settings)
-        elif namespace.name in state.quotas:
+        elif namespace.name in state.quotas and adds_record(release, state, settings):
             yield from _over_quota(release, state, settings)
 
 
@@ -42,20 +40,17 @@ def _without_namespace(
     providers = [step for step in steps if step.key == namespace]
     if any(step.document.origin.label != origin.label or not step.document.template for step in providers):
         return
-    if not boolean_in(settings.helm_option, _CREATE_NAMESPACE):
+    if not boolean_in(settings.helm_option, CREATE_NAMESPACE):
         if providers or all(step.key.namespace != namespace.name for step in release):
             message = f'namespaces "{namespace.name}" not found, in which Helm must first store the release'
-            yield relation_finding(release[0], ROOT, f"{message} (use --helm-option={_CREATE_NAMESPACE})")
+            yield relation_finding(release[0], ROOT, f"{message} (use --helm-option={CREATE_NAMESPACE})")
     elif not origin.is_server_side:
         for step in (step for step in providers if releases.is_member(step.document)):
-            message = f'namespaces "{namespace.name}" already exists, because of {_CREATE_NAMESPACE}'
+            message = f'namespaces "{namespace.name}" already exists, because of {CREATE_NAMESPACE}'
             yield relation_finding(step, METADATA / "name", f"{message} (remove the Namespace from the chart)")
 
 
 def _over_quota(release: Sequence[Step], state: ClusterState, settings: Settings) -> Iterator[Finding]:
-    live = [state.objects[step.key] for step in release if step.key in state.objects]
-    if releases.find(live, state.records, settings.helm_option).has_full_history:
-        return
     for quota in state.quotas[release[0].document.release_namespace]:
         if problem := quotas.why_no_secret_fits(quota, settings.kube):
             yield relation_finding(release[0], ROOT, f"Helm cannot store the Secret of the release: {problem}")

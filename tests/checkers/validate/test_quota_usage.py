@@ -1,0 +1,137 @@
+"""The manifests that are applied together use up the ResourceQuotas of a live cluster, in their order."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from crdkit.testing import Server
+from tests.support.checkers.repository import deployment, obj, project, write  # noqa: F401
+from tests.support.cli.commands import validate
+from tests.support.programs import needs_helm
+
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("project")]
+
+NO_RECORD = "Helm cannot store the Secret of the release"
+OWNED = {
+    "labels": {"app.kubernetes.io/managed-by": "Helm"},
+    "annotations": {"meta.helm.sh/release-name": "r", "meta.helm.sh/release-namespace": "default"},
+}
+
+
+def quota(**hard: object) -> dict[str, object]:
+    return obj("ResourceQuota", "q", spec={"hard": hard})
+
+
+def secret(name: str) -> dict[str, object]:
+    return obj("Secret", name)
+
+
+def service(name: str, kind: str = "ClusterIP") -> dict[str, object]:
+    return obj("Service", name, spec={"type": kind, "ports": [{"port": 1}]})
+
+
+def pod(name: str) -> dict[str, object]:
+    return obj("Pod", name, spec={"containers": [{"name": "a", "image": "a"}]})
+
+
+def hook(manifest, event: str, policy: str = "before-hook-creation") -> dict[str, object]:
+    annotations = {"helm.sh/hook": event, "helm.sh/hook-delete-policy": policy}
+    return manifest | {"metadata": manifest["metadata"] | {"annotations": annotations}}
+
+
+def owned(manifest) -> dict[str, object]:
+    return manifest | {"metadata": manifest["metadata"] | OWNED}
+
+
+def enforce(apiserver: Server, manifest) -> None:
+    apiserver.request("POST", "/api/v1/namespaces/default/resourcequotas?fieldManager=helm", manifest)
+    apiserver.wait_for("ResourceQuota", "q", lambda live: live.get("status", {}).get("used"))
+
+
+def stream(*manifests: object) -> str:
+    return "".join(f"---\n{json.dumps(manifest)}\n" for manifest in manifests)
+
+
+def rejected(*arguments: str) -> list[str]:
+    """Return the names of the objects that a quota rejects, or NO_RECORD."""
+    report = validate(*arguments, "--against=cluster:")
+    errors = [finding for finding in report["findings"] if finding["severity"] == "error"]
+    assert all(" quota: q" in error["message"] for error in errors), errors
+    return [NO_RECORD if NO_RECORD in e["message"] else e["object"].split()[1].removeprefix("default/") for e in errors]
+
+
+def in_file(*manifests: object) -> list[str]:
+    write({"a.yaml": stream(*manifests)})
+    return rejected("a.yaml")
+
+
+def in_chart(*manifests: object) -> list[str]:
+    chart = {"apiVersion": "v2", "name": "c", "version": "1.0.0"}
+    write({"c/Chart.yaml": chart, "c/templates/a.yaml": stream(*manifests)})
+    return rejected("c", "--helm-option=--name-template=r")
+
+
+def test_each_object_gets_what_the_earlier_ones_have_left(apiserver: Server) -> None:
+    apiserver.apply(secret("old"))
+    enforce(apiserver, quota(secrets=2, pods=0))
+    assert in_file(secret("old"), secret("a"), secret("a"), deployment()) == []
+    assert in_file(secret("a"), secret("old"), secret("b")) == ["b"]
+    generated = {"apiVersion": "v1", "kind": "Secret", "metadata": {"generateName": "a"}}
+    assert len(in_file(generated, generated)) == 1
+
+
+def test_an_update_is_charged_only_the_difference(apiserver: Server) -> None:
+    apiserver.apply([service("a", "LoadBalancer"), service("b")])
+    enforce(apiserver, quota(**{"services.loadbalancers": 1}))
+    assert in_file(service("a", "LoadBalancer"), service("b", "LoadBalancer")) == ["b"]
+    assert in_file(service("a"), service("b", "LoadBalancer")) == []
+
+
+def test_directories_do_not_share_their_usage_and_processes_do(apiserver: Server) -> None:
+    enforce(apiserver, quota(secrets=500))
+    many = stream(*(secret(f"s{number}") for number in range(501)))
+    write({"a/a.yaml": many, "b/a.yaml": secret("other")})
+    assert rejected("a", "b", "--jobs=2") == ["s500"]
+
+
+def test_new_limits_apply_unless_they_come_later_in_the_same_file(apiserver: Server) -> None:
+    enforce(apiserver, quota(secrets=0))
+    assert in_file(quota(secrets=0, pods=0), secret("a")) == ["a"]
+    assert in_file(quota(secrets=1, configmaps=0), secret("a"), obj("ConfigMap", "c")) == []
+    assert in_file(secret("a"), quota(secrets=1)) == ["a"]
+    write({"a.yaml": secret("a"), "b.yaml": quota(secrets=1), "c.yaml": quota(secrets="many")})
+    assert rejected("a.yaml", "b.yaml") == []
+    assert len(validate("a.yaml", "c.yaml", "--against=cluster:")["findings"]) == 1
+
+
+@needs_helm
+def test_the_record_of_a_release_comes_before_its_objects_and_its_limits(apiserver: Server) -> None:
+    enforce(apiserver, owned(quota(secrets=1)))
+    assert in_chart(quota(secrets=1), secret("a")) == ["a"]
+    assert in_chart(quota(secrets=2), secret("a")) == []
+    assert in_chart(quota(secrets=2), hook(secret("a"), "pre-upgrade")) == ["a"]
+    assert in_chart(quota(secrets=0)) == []
+    apiserver.apply(secret("other"))
+    assert in_chart(quota(secrets=9)) == [NO_RECORD]
+
+
+@needs_helm
+def test_only_the_hooks_that_run_are_charged(apiserver: Server) -> None:
+    enforce(apiserver, quota(**{"requests.cpu": 1}))
+    events = ["test", "pre-delete", "post-rollback", "pre-install", "post-upgrade"]
+    manifests = [obj("ConfigMap", "c"), *(hook(pod(event), event) for event in events)]
+    assert in_chart(*manifests) == ["pre-install"]
+    apiserver.apply(owned(manifests[0]))
+    assert in_chart(*manifests) == ["post-upgrade"]
+
+
+@needs_helm
+def test_a_hook_keeps_its_share_until_it_is_deleted(apiserver: Server) -> None:
+    enforce(apiserver, quota(services=2))  # The other Service is the API server's.
+    assert in_chart(service("a"), hook(service("b"), "pre-install")) == ["a"]
+    assert in_chart(service("a"), hook(service("b"), "pre-install", "hook-succeeded")) == []
+    assert in_chart(service("a"), hook(service("b"), "post-install", "hook-succeeded")) == ["b"]
+    apiserver.request("POST", "/api/v1/namespaces/default/services", hook(service("b"), "pre-install"))
+    assert in_chart(hook(service("b"), "pre-install")) == []
