@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import sqlite3
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import pytest
@@ -218,6 +218,15 @@ async def test_database_of_another_program_is_kept(tmp_path: Path, version: int)
     with pytest.raises(StorageError, match="crdkit did not create it"):
         await SqliteDriver.open(tmp_path)
     assert foreign.read_bytes() == content
+
+
+async def test_database_that_cannot_be_read_at_present_is_kept(tmp_path: Path) -> None:
+    driver = MemoryDriver()
+    await fill(driver, 1)
+    with closing(sqlite3.connect(tmp_path / "app.db", isolation_level=None)) as connection:
+        connection.executescript("CREATE TABLE notes (x); BEGIN EXCLUSIVE")
+        with pytest.raises(StorageError, match="crdkit did not create it"):
+            await back_up(driver, tmp_path / "app.db")
 
 
 async def test_full_disk_names_the_file_that_is_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -27,8 +27,8 @@ REVISION_BUMP: Final = 1_000_000
 DAMAGED: Final = "damaged pages of the database, which may have held objects"
 _CONCURRENT_WRITES: Final = 50
 _WRITE_ERRORS: Final = (sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR_WRITE, sqlite3.SQLITE_IOERR_FSYNC)
-_BACKUP: Final = re.compile(rb"(?s)\ASQLite format 3\x00..\x01\x01")
-"""Recognizes a database without a write-ahead log. A backup has none, unlike the store of a server."""
+_BACKUP: Final = re.compile(rb"(?s)\ASQLite format 3\x00..\x01\x01.*CREATE TABLE compaction")
+"""Recognizes a backup, even if SQLite cannot read it. The two ones mean that it has no write-ahead log."""
 
 
 class NotEmpty(StorageError):
