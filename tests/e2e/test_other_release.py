@@ -19,6 +19,7 @@ from tests.support.cli.commands import crdkit
 pytestmark = pytest.mark.slow
 
 PODS = "/api/v1/namespaces/default/pods"
+NODES = "/api/v1/nodes"
 SPEC = {"containers": [{"name": "c", "image": "i"}]}
 POD = {"metadata": {"name": "a", "finalizers": ["example.com/a"]}, "spec": SPEC | {"hostnameOverride": "abc"}}
 LABEL = {"metadata": {"labels": {"a": "b"}}}
@@ -45,7 +46,6 @@ def assert_no_write_loses_the_field(client: Client) -> None:
         ("PUT", "", before),
         ("PATCH", "/status", {"status": {"message": "a"}}),
         ("POST", "/binding", {"metadata": {"name": "a"}, "target": {"name": "node"}}),
-        ("DELETE", "", None),
     ):
         response = send(client, method, f"{PODS}/a{suffix}", body)
         assert response.status == 500
@@ -57,14 +57,19 @@ def test_store_and_its_backup_under_an_older_release(tmp_path: Path) -> None:
     with serving(tmp_path) as client:
         assert send(client, "POST", PODS, POD).status == 201
         assert send(client, "POST", PODS, {"metadata": {"name": "plain"}, "spec": SPEC}).status == 201
+        node = {"metadata": {"name": "n"}, "status": {"declaredFeatures": ["A"]}}
+        assert send(client, "POST", NODES, node).body["status"]["declaredFeatures"] == ["A"]
         assert send(client, "POST", CRDS, build_crd("kite", {})).status == 201
     assert crdkit("storage", "backup", tmp_path / "backup", "--data-dir", tmp_path).exit_code == 0
     assert crdkit("storage", "restore", tmp_path / "backup", "--data-dir", tmp_path / "copy").exit_code == 0
     for directory in (tmp_path, tmp_path / "copy"):
         with serving(directory, OLDEST) as client:
             assert_no_write_loses_the_field(client)
-            for path in (f"{PODS}/plain", f"{CRDS}/kites.example.com"):
+            for path in (f"{PODS}/plain", f"{CRDS}/kites.example.com", f"{NODES}/n"):
                 assert send(client, "PATCH", path, LABEL).status == 200
+            assert send(client, "DELETE", f"{PODS}/a").status == 200
+            assert send(client, "PATCH", f"{PODS}/a", {"metadata": {"finalizers": None}}).status == 200
+            assert send(client, "GET", f"{PODS}/a").status == 404
 
 
 def test_older_server_on_the_same_etcd(tmp_path: Path, request: pytest.FixtureRequest) -> None:

@@ -9,8 +9,8 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.types import PRIMITIVES, find_type_name, get_type, json_fields, split_container
 
-_DERIVED: Final = "observedGeneration"
-"""Only describes other fields. A release that lacks it does not update it, so keeping it would make it wrong."""
+_DERIVED: Final = ("observedGeneration", "declaredFeatures")
+"""These describe other fields or the kubelet. A release that lacks one does not update it, so it would be wrong."""
 
 
 def find_unknown_field(stored: JsonObject, fallback_type: str, kube: KubeVersion) -> str | None:
@@ -35,5 +35,5 @@ def _unknown_paths(expression: str, value: Json, kube: KubeVersion) -> Iterator[
         for name, item in value.items():
             if name in fields:
                 yield from (f".{name}{path}" for path in _unknown_paths(fields[name].type, item, kube))
-            elif item is not None and name != _DERIVED and (name, item) != ("status", {}):
+            elif item is not None and name not in _DERIVED and (name, item) != ("status", {}):
                 yield f".{name}"
