@@ -14,7 +14,7 @@ from crdkit.cli import standard_streams
 from crdkit.cli.commands.serve import serve
 from crdkit.options.declarations import OPTIONS
 from crdkit.options.syntax import split_lists
-from crdkit.testing.envtest import apiserver_flags, etcd, go_flags
+from crdkit.testing.envtest import apiserver_flags, etcd, flag_aliases, go_flags
 from crdkit.testing.envtest.stand_in import StandIn
 
 
@@ -44,15 +44,18 @@ def _serve(kube: KubeVersion, user_options: Sequence[str], suite_arguments: Sequ
 
     etcd_servers = split_lists(flags.pop("etcd-servers", []))
     try:
+        served = flag_aliases.emulated_version(flags.pop("emulated-version", []), kube, stand_in.report)
         translated = list(apiserver_flags.translate(flags, ignore))
     except ValueError as error:
         raise click.ClickException(str(error)) from error
+    if served != kube:
+        stand_in.report(f"serving Kubernetes {served.release} from --emulated-version")
     with ExitStack() as cleanup:
         suite_options = [*_storage_options(etcd_servers, cleanup), *translated]
         options = [*_usable_options(suite_options, user_options, stand_in), *user_options]
         if trace_file := stand_in.trace_file():
             options.append(f"--trace-file={trace_file}")
-        defaults = {"kube_version": kube}
+        defaults = {"kube_version": served}
         serve.main(
             options, prog_name="kube-apiserver", standalone_mode=False, obj=stand_in.report, default_map=defaults
         )

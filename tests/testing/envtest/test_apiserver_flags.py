@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.admission_plugins.plugins import IMPLEMENTED
-from crdkit.testing.envtest import apiserver_flags, go_flags
+from crdkit.testing.envtest import apiserver_flags, flag_aliases, go_flags
 
 
 def translate(command_line: str) -> tuple[list[str], list[str]]:
@@ -25,8 +26,6 @@ def translate(command_line: str) -> tuple[list[str], list[str]]:
         ("--allow-privileged --v 2", "--allow-privileged=true"),
         ("--authorization-mode=RBAC,AlwaysAllow", "--authorization-mode=AlwaysAllow"),
         ("--audit-log-path -", "--audit-log-path=-"),
-        ("--emulated-version=1.33", "--kube-version=1.33"),
-        ("--emulated-version=kube=1.33", "--kube-version=1.33"),
         ("", "--allow-privileged=false"),
         ("", "--authorization-mode=AlwaysAllow"),
         ("--disable-admission-plugins=", "--enable-admission-plugins=ServiceAccount"),
@@ -104,11 +103,27 @@ def test_authorization_config_selects_the_mode(tmp_path: Path) -> None:
         ("--admission-control=Foo", 'admission-control plugin "Foo" is unknown'),
         ("--authorization-config=a --authorization-mode=RBAC", "can not be specified when --authorization-mode"),
         ("--authorization-config=absent", "No such file"),
-        ("--emulated-version=1.33.2", "patch version not allowed, got: kube=1.33.2"),
-        ("--emulated-version=wardle=1.2", "component not registered: wardle"),
-        ("--emulated-version=1.32,kube=1.33", "duplicate version flag, kube=1.32 and kube=1.33"),
     ],
 )
 def test_flags_with_which_kube_apiserver_does_not_start(command_line: str, message: str) -> None:
     with pytest.raises(ValueError, match=message):
         translate(command_line)
+
+
+@pytest.mark.parametrize(("values", "served"), [([], "1.34"), (["1.34"], "1.34"), (["kube=1.33"], "1.33")])
+def test_a_suite_can_emulate_an_older_release(values: list[str], served: str) -> None:
+    assert str(flag_aliases.emulated_version(values, KubeVersion(1, 34, 3), pytest.fail)) == served
+
+
+@pytest.mark.parametrize(
+    ("value", "message"),
+    [
+        ("1.35", "emulation version 1.35 is newer than kube-apiserver 1.34"),
+        ("1.33.2", "patch version not allowed, got: kube=1.33.2"),
+        ("wardle=1.2", "component not registered: wardle"),
+        ("1.32,kube=1.33", "duplicate version flag, kube=1.32 and kube=1.33"),
+    ],
+)
+def test_releases_that_kube_apiserver_does_not_emulate(value: str, message: str) -> None:
+    with pytest.raises(ValueError, match=message):
+        flag_aliases.emulated_version([value], KubeVersion(1, 34, 3), pytest.fail)

@@ -69,3 +69,7 @@ def test_cache_keeps_the_latest_runs(tmp_path: Path, monkeypatch: pytest.MonkeyP
     for path in paths:
         files.append(path, SECTION)
     assert sorted((tmp_path / "traces").iterdir()) == paths[2:]
+
+
+def test_a_user_who_discards_the_trace_gets_no_advice() -> None:
+    assert files.location(files.NOWHERE) == f"Trace: written to {files.NOWHERE}"

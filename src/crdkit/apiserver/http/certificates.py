@@ -109,7 +109,8 @@ def _retire(directory: Path, target: Path, staging: Path) -> None:
         foreign = [path for path in directory.iterdir() if not (is_ours and _is_dispensable(path, staging / path.name))]
         if directory.is_symlink() or foreign:
             path = min(foreign, default=directory)
-            raise FileExistsError(errno.EEXIST, "it exists, and crdkit did not create it", str(path))
+            message = "to get new certificates, move this away; it is damaged, or crdkit did not create it"
+            raise FileExistsError(errno.EEXIST, message, str(path))
         directory.rename(target)
 
 

@@ -62,7 +62,6 @@ def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator
     Raises `ValueError` for flags with which kube-apiserver would not start.
     """
     flags = _DEFAULTS | _without_aliases(flags)
-    yield from flag_aliases.emulated_version(flags.pop("emulated-version", []))
     yield from _certificate_options(flags.pop("cert-dir", []))
     yield _authorization_option(split_lists(flags.pop("authorization-mode")), on_unsupported)
     if "ServiceAccount" not in split_lists(flags.get("disable-admission-plugins", [])):

@@ -6,10 +6,11 @@ Each function raises `ValueError`, with kube-apiserver's message where it has on
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.admission_plugins.plugins import IMPLEMENTED, UNIMPLEMENTED
 from crdkit.options.syntax import split_lists
 from crdkit.testing.envtest.go_flags import Flags
@@ -49,8 +50,9 @@ def authorization_config(flags: Flags) -> Flags:
     return {"authorization-mode": modes}
 
 
-def emulated_version(values: list[str]) -> Iterator[str]:
-    """Yield the option of ``crdkit serve`` for the values of ``--emulated-version``, such as ``kube=1.33``."""
+def emulated_version(values: list[str], binary: KubeVersion, on_unknown: Callable[[str], object]) -> KubeVersion:
+    """Return the release that a ``binary`` serves with the values of ``--emulated-version``, such as ``kube=1.33``."""
+    emulated = binary
     settings = [item if "=" in item else f"kube={item}" for item in split_lists(values)]
     for setting in settings:
         component, _, version = map(str.strip, setting.partition("="))
@@ -60,4 +62,7 @@ def emulated_version(values: list[str]) -> Iterator[str]:
             raise ValueError(f"patch version not allowed, got: {setting}")
         if len(settings) > 1:
             raise ValueError(f"duplicate version flag, {settings[0]} and {settings[1]}")
-        yield f"--kube-version={version}"
+        emulated = KubeVersion.parse(version, on_unknown)
+        if emulated[:2] > binary[:2]:
+            raise ValueError(f"emulation version {version} is newer than kube-apiserver {binary}")
+    return binary if emulated[:2] == binary[:2] else emulated

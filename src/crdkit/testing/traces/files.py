@@ -178,7 +178,7 @@ def log_location(directory: Path | None, logs: Mapping[str, bytes]) -> list[str]
 
 def location(path: Path, test: str = "") -> str:
     """Return the line of a summary that says how to open a trace, or the section of one ``test`` in it."""
-    if path == NOWHERE:
+    if path == NOWHERE and not _default_directory():
         return "Trace: not kept. It needs a trace file, or a cache directory from HOME or XDG_CACHE_HOME."
     if streams.is_stream(path):
         return f"Trace: written to {path}"
