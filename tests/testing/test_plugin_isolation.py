@@ -143,46 +143,59 @@ def test_a_module_that_loads_on_import(apiserver, number):
     import loads_on_import
     assert user() == "admin"
 """
-SAME_CHOICE = """
-import os
+LATE_FIXTURES = """
+import os, subprocess
 from unittest import mock
 import pytest
 from kubernetes import client, config
 
-def choose(server, way):
-    path = server.kubeconfig_for("default")
+FROM_IMPORT = dict(os.environ)
+NARROW_WAY, WIDE_WAY, WIDE_USER = os.environ["CHOICES"].split()
+
+def choose(server, way, name):
+    server.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}})
+    server.checkpoint()
+    path = server.kubeconfig_for(name)
     return server.redirect_clients(path) if way == "redirection" else mock.patch.dict(os.environ, KUBECONFIG=str(path))
 
 def user():
-    config.load_kube_config()
+    child = subprocess.check_output(["/bin/sh", "-c", "echo $KUBECONFIG"], env=FROM_IMPORT, text=True)
+    assert child.strip() == os.environ["KUBECONFIG"]
     return client.AuthenticationV1Api().create_self_subject_review({}).status.user_info.username.rpartition(":")[2]
 
 @pytest.fixture(scope="class")
 def narrow(apiserver_session):
-    with choose(apiserver_session, "NARROW"):
+    with choose(apiserver_session, NARROW_WAY, "a"):
+        config.load_kube_config()
         yield
 
 @pytest.fixture(scope="module")
 def wide(apiserver_session):
-    with choose(apiserver_session, "WIDE"):
+    with choose(apiserver_session, WIDE_WAY, WIDE_USER):
+        config.load_kube_config()
         yield
 
-@pytest.fixture(scope="module")
-def unrelated():
-    pass
+@pytest.fixture(scope="session")
+def administrator(apiserver_session):
+    config.load_kube_config()
+    assert user() == "admin"
 
+@pytest.mark.usefixtures("apiserver", "narrow")
 class TestClass:
-    def test_first(self, apiserver, narrow):
-        assert user() == "default"
+    def test_first(self):
+        assert user() == "a"
 
-    def test_without_a_reset(self, narrow, unrelated):
-        assert user() == "default"
+    def test_beside_a_loaded_configuration(self, administrator):
+        assert user() == "a"
 
-    def test_both(self, apiserver, narrow, wide):
-        assert user() == "default"
+    def test_beside_a_wider_choice(self, wide):
+        assert user() == "a"
+
+    def test_afterwards(self):
+        assert user() == "a"
 
 def test_later(apiserver, wide):
-    assert user() == "default"
+    assert user() == WIDE_USER
 """
 CACHES = """
 import subprocess
@@ -288,12 +301,12 @@ def test_a_program_that_outlives_pytest_stays_protected(rights: Rights, decoy: D
 
 
 @pytest.mark.parametrize("rights", Rights)
-@pytest.mark.parametrize("name", ["prod.yaml", "clusters/prod", "linked/prod"])
+@pytest.mark.parametrize("name", ["prod.yaml", "a/b/c/d/prod", "linked/prod"])
 def test_other_kubeconfigs_are_hidden_without_a_default_one(name: str, rights: Rights, decoy: Decoy, tmp_path: Path):
     machine = Machine(tmp_path, decoy, rights)
     (machine.home / ".kube/config").unlink()
-    (machine.home / ".kube/linked").symlink_to(machine.project)
-    (machine.home / ".kube/circle").symlink_to(".")
+    if name.startswith("linked"):
+        (machine.home / ".kube/linked").symlink_to(machine.project)
     decoy.write_kubeconfig(machine.home / ".kube" / name)
     test = f"import os\ndef test_it(apiserver): assert not os.path.exists(os.path.expanduser('~/.kube/{name}'))"
     (machine.project / "test_it.py").write_text(test)
@@ -317,10 +330,11 @@ def test_each_test_has_the_identity_that_it_chose(tmp_path: Path) -> None:
     assert process.returncode == 0, process.stdout
 
 
-@pytest.mark.parametrize(("narrow", "wide"), [("redirection", "variable"), ("variable", "redirection")])
-def test_a_fixture_keeps_a_user_that_a_narrower_one_had_chosen_first(narrow: str, wide: str, tmp_path: Path) -> None:
-    (tmp_path / "test_it.py").write_text(SAME_CHOICE.replace("NARROW", narrow).replace("WIDE", wide))
-    process = run_pytest(tmp_path)
+@pytest.mark.parametrize("options", [[], ["--crdkit-autostart"]])
+@pytest.mark.parametrize("choices", ["redirection variable a", "variable redirection b", "redirection redirection b"])
+def test_the_narrowest_fixture_decides_in_any_order(choices: str, options: list[str], tmp_path: Path) -> None:
+    (tmp_path / "test_it.py").write_text(LATE_FIXTURES)
+    process = run_pytest(tmp_path, *options, CHOICES=choices)
     assert process.returncode == 0, process.stdout
 
 

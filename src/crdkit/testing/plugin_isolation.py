@@ -6,7 +6,7 @@ from __future__ import annotations
 import atexit
 import os
 import sys
-from collections.abc import Generator
+from collections.abc import Generator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
@@ -19,13 +19,13 @@ if TYPE_CHECKING:
     from crdkit.testing.server import Server
 
 _IS_PROTECTED: Final = pytest.StashKey[bool]()
-_CONFIGURATIONS: Final = pytest.StashKey[dict[object, dict[Any, Any]]]()
-"""For each fixture that outlasts a test, the default configurations of the official clients that it has loaded."""
+_SCOPES: Final = ("session", "package", "module", "class", "function")
 _CHOICES: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", "Choice"]]()
-"""For each such fixture, the kubeconfig that it has made the default."""
+"""What each fixture that outlasts a test has made the default of clients."""
+_REDIRECTIONS: Final = pytest.StashKey[list[tuple["Server", ExitStack]]]()
+"""The blocks of `redirected` that have not ended."""
 _UNFINISHED: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", Any]]()
 """The fixtures that are set up, each with its request."""
-_SCOPES: Final = ("function", "class", "module", "package", "session")
 
 
 def protect(config: pytest.Config) -> None:
@@ -55,15 +55,26 @@ def _close_in(pid: int, stack: ExitStack) -> None:
 @contextmanager
 def redirected(config: pytest.Config, server: Server) -> Generator[None]:
     """Point clients at a server during a ``with`` block, as the user that a fixture of a wider scope has chosen."""
-    from crdkit.testing.redirect import restore_configurations
-
     protect(config)
     with server.redirect_clients(), ExitStack() as stack:
-        for choice in config.stash.get(_CHOICES, {}).values():
-            stack.enter_context(choice.repeated(server.url, server.redirect_clients))
-        for configurations in config.stash.get(_CONFIGURATIONS, {}).values():
-            restore_configurations(configurations, server.url)
+        redirections = config.stash.setdefault(_REDIRECTIONS, [])
+        redirections.append((server, stack))
+        stack.callback(redirections.remove, (server, stack))
+        _repeat(config, _choices(config, _SCOPES))
         yield
+
+
+def _choices(config: pytest.Config, scopes: Sequence[str]) -> list[Choice]:
+    """Return the choices of the fixtures with some scopes, in the order of those."""
+    choices = config.stash.get(_CHOICES, {})
+    return [choice for scope in scopes for fixture, choice in choices.items() if fixture.scope == scope]
+
+
+def _repeat(config: pytest.Config, choices: Sequence[Choice]) -> None:
+    """Make some choices again until the innermost block of `redirected` ends. The last one wins."""
+    for server, stack in config.stash.get(_REDIRECTIONS, [])[-1:]:
+        for choice in choices:
+            stack.enter_context(choice.repeated(server.url, server.redirect_clients))
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
@@ -85,43 +96,21 @@ def pytest_fixture_setup(
     request.addfinalizer(partial(unfinished.pop, fixturedef, None))
     if request.scope == "function":
         return (yield)
-    from crdkit.testing.redirect import default_configurations
-
-    choices = stash.setdefault(_CHOICES, {})
-    request.addfinalizer(lambda: choices.pop(fixturedef).end() if fixturedef in choices else None)
-    before = default_configurations()
-    loaded = stash.setdefault(_CONFIGURATIONS, {})
-    request.addfinalizer(partial(loaded.pop, fixturedef, None))
-    try:
-        with _noting_choice(fixturedef, choices):
-            return (yield)
-    finally:
-        if new := {key: value for key, value in default_configurations().items() if value is not before.get(key)}:
-            loaded[fixturedef] = new
-
-
-@contextmanager
-def _noting_choice(fixture: pytest.FixtureDef[Any], choices: dict[pytest.FixtureDef[Any], Choice]) -> Generator[None]:
-    """Add to ``choices`` the kubeconfig that a fixture makes the default during a ``with`` block.
-
-    The choices of narrower fixtures are undone for the block. The fixture outlasts them, and may choose the same file.
-    """
-    from crdkit.simulation.supervision.user_clusters import set_environment
     from crdkit.testing.redirect import Choice
 
-    present = inherited = os.environ.get("KUBECONFIG")
-    for other, choice in reversed(choices.items()):
-        if _SCOPES.index(other.scope) >= _SCOPES.index(fixture.scope):
-            break
-        inherited = choice.replaced
-    set_environment({"KUBECONFIG": inherited})
+    # pytest sets up a fixture for the first test that needs it. That must not change which user the others have.
+    narrower = _choices(request.config, _SCOPES[_SCOPES.index(fixturedef.scope) + 1 :])
+    for other in reversed(narrower):
+        other.end()
+    choice, choices = Choice(), stash.setdefault(_CHOICES, {})
+    request.addfinalizer(partial(choices.pop, fixturedef, None))
+    request.addfinalizer(choice.end)  # pytest ends a parametrized fixture within the next test.
     try:
-        yield
+        with choice.recording():
+            return (yield)
     finally:
-        if (chosen := os.environ.get("KUBECONFIG")) == inherited:
-            set_environment({"KUBECONFIG": present})
-        elif chosen is not None:
-            choices[fixture] = Choice(inherited)
+        choices[fixturedef] = choice
+        _repeat(request.config, narrower)
 
 
 @contextmanager

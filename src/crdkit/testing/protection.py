@@ -15,6 +15,7 @@ from crdkit.simulation.supervision.python_site import sitecustomize
 from crdkit.testing import connection_guard
 
 _POD_HOOK: Final = sitecustomize.ImportHook(sitecustomize.POD_PATCHES)
+_CURRENT_TEST: Final = "PYTEST_CURRENT_TEST"
 
 
 class Protection:
@@ -22,6 +23,7 @@ class Protection:
 
     def __init__(self) -> None:
         self._cover = user_clusters.Cover()
+        self._outer_test = os.environ.get(_CURRENT_TEST)
         addresses = connection_guard.configured_clusters(self._cover.kubeconfigs)
         addresses.add(connection_guard.address_of(user_clusters.DEAD_END))
         self._outer_addresses: set[connection_guard.Endpoint] = set()
@@ -66,11 +68,22 @@ class Protection:
                 environment = os.environ
             if environment is not None:
                 given = {os.fsdecode(name): os.fsdecode(value) for name, value in environment.items()}
-                if (protected := self._cover.for_child(given)) != given:
+                if (protected := self._cover.for_child(self._updated(given))) != given:
                     kwargs["env"] = protected
             constructor(process, *args, **kwargs)
 
         return construct
+
+    def _updated(self, environment: dict[str, str]) -> dict[str, str]:
+        """Give a copy of the variables from before the tests the present ``KUBECONFIG``, if crdkit had set its own.
+
+        With ``crdkit_autostart``, that is the administrator's, and looks as if the test had asked for that user.
+        """
+        is_from_before = environment.get(_CURRENT_TEST) == self._outer_test != os.environ.get(_CURRENT_TEST)
+        kubeconfig = environment.get(user_clusters.TEST_KUBECONFIG_VARIABLE)
+        if is_from_before and kubeconfig and kubeconfig == environment.get("KUBECONFIG"):
+            return environment | {"KUBECONFIG": os.environ.get("KUBECONFIG") or kubeconfig}
+        return environment
 
 
 _USES: Final[list[Protection]] = []

@@ -11,7 +11,7 @@ import logging
 import os
 import sys
 import traceback
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, SupportsIndex
@@ -48,36 +48,49 @@ def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
 
 
 class Choice:
-    """The kubeconfig that is the default at present, through `redirect_clients` or only through ``KUBECONFIG``.
+    """What some code has made the default of clients: a kubeconfig, and the configurations that it has loaded."""
 
-    ``replaced`` is the value that the variable had before.
-    """
-
-    def __init__(self, replaced: str | None) -> None:
-        self.replaced = replaced
-        self._search_path = os.environ["KUBECONFIG"]
-        self._is_redirection = self._search_path == os.environ.get(user_clusters.TEST_KUBECONFIG_VARIABLE)
-        self._servers = connection_guard.configured_clusters(self._search_path.split(os.pathsep))
+    def __init__(self) -> None:
+        self._search_path = ""
+        self._is_redirection = False
+        """Whether the kubeconfig was given to `redirect_clients`, and not only put in ``KUBECONFIG``."""
+        self._servers: set[connection_guard.Endpoint] = set()
+        self._configurations: dict[Any, Any] = {}
         self._repetitions: list[ExitStack] = []
 
     @contextmanager
+    def recording(self) -> Iterator[None]:
+        """Note what a ``with`` block changes, and has not undone at its end."""
+        earlier, before = os.environ.get("KUBECONFIG"), _default_configurations()
+        yield
+        if (search_path := os.environ.get("KUBECONFIG")) and search_path != earlier:
+            self._search_path = search_path
+            self._is_redirection = search_path == os.environ.get(user_clusters.TEST_KUBECONFIG_VARIABLE)
+            self._servers = connection_guard.configured_clusters(search_path.split(os.pathsep))
+        after = _default_configurations()
+        self._configurations = {key: value for key, value in after.items() if value is not before.get(key)}
+
+    @contextmanager
     def repeated(self, url: str, redirect: Callable[[str], AbstractContextManager[None]]) -> Iterator[None]:
-        """Make it the default in the same way during a ``with`` block, if it is for the server at an address."""
+        """Make the same changes for a ``with`` block, as far as they are for the server at an address."""
         with ExitStack() as stack:
             if connection_guard.address_of(url) in self._servers:
                 variable = user_clusters.changed_environment({"KUBECONFIG": self._search_path})
                 stack.enter_context(redirect(self._search_path) if self._is_redirection else variable)
+            for configuration_class, configuration in self._configurations.items():
+                if configuration.host == url:
+                    configuration_class.set_default(configuration)
             self._repetitions.append(stack)
             stack.callback(self._repetitions.remove, stack)
             yield
 
     def end(self) -> None:
-        """Undo `repeated` before the end of its block. pytest ends a parametrized fixture within the next test."""
+        """Undo the choice of a kubeconfig before the end of the blocks of `repeated`."""
         while self._repetitions:
             self._repetitions[-1].close()
 
 
-def default_configurations() -> dict[Any, Any]:
+def _default_configurations() -> dict[Any, Any]:
     """Return the default ``Configuration`` of each official client that has loaded one, by its class."""
     defaults = {}
     for package in OFFICIAL_CLIENTS:
@@ -86,13 +99,6 @@ def default_configurations() -> dict[Any, Any]:
         if default and default.host not in _UNCONFIGURED_HOSTS:
             defaults[configuration_class] = default
     return defaults
-
-
-def restore_configurations(configurations: Mapping[Any, Any], url: str) -> None:
-    """Make those results of `default_configurations` the defaults again that are for the server at an address."""
-    for configuration_class, configuration in configurations.items():
-        if configuration.host == url:
-            configuration_class.set_default(configuration)
 
 
 class _DefaultLocation(str):
@@ -113,7 +119,7 @@ def _redirect_official_client(stack: ExitStack, package: str, address: Address, 
     # A program that has loaded no configuration must fail, as it would in a pod.
     configuration = None
     configuration_class = _imported(f"{package}.client:Configuration")
-    if configuration_class in _LOADED_ON_IMPORT or configuration_class in default_configurations():
+    if configuration_class in _LOADED_ON_IMPORT or configuration_class in _default_configurations():
         # The name of the key depends on the library's version.
         keys = dict.fromkeys(("authorization", "BearerToken"), f"Bearer {address.token}")
         configuration = configuration_class(host=address.url, api_key=keys)

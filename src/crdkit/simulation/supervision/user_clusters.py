@@ -14,7 +14,7 @@ import os
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Final, Self
@@ -51,8 +51,6 @@ _MACHINE_KUBECONFIGS: Final = ("/etc/rancher/k3s/k3s.yaml",)  # k3s' kubectl rea
 _PROXY_VARIABLES: Final = ("http_proxy", "https_proxy", "all_proxy")
 _START_BYTES: Final = 65536
 """How much of a file is read to see whether it is a kubeconfig. People also keep programs in ``~/.kube``."""
-_MAX_DEPTH: Final = 3
-"""The levels of directories below ``~/.kube`` that are searched. A link may lead to a large tree, or in a circle."""
 _MARKER: Final = ".crdkit"
 """The file by which a substitute for ``~/.kube`` is recognized."""
 
@@ -157,20 +155,22 @@ class Cover:
         variables = _direct_to_loopback()
         if self.outer_kubeconfig:
             _overwrite(self._kubeconfig, _read(self.outer_kubeconfig))
-        has_clusters = self.kubeconfigs or self._is_in_pod
-        if has_clusters or self._needs_kube_directory:
+        home = next(iter(_homes()), None)
+        is_in_home = home is not None and _may_have_kubeconfigs(home / ".kube", self.kubeconfigs)
+        is_needed = self._needs_kube_directory or is_in_home
+        if self.kubeconfigs or self._is_in_pod or is_needed:
             kubeconfig = self.outer_kubeconfig or str(self._kubeconfig)
             variables |= {"KUBECONFIG": kubeconfig, TEST_KUBECONFIG_VARIABLE: kubeconfig}
-            variables |= self._cover_files()
+            variables |= self._cover_files(home, is_needed=is_needed)
         elif self.outer_kubeconfig:
             return  # The variables of --in-cluster are the outer server's.
         self._cleanup.enter_context(self._setting(variables))
 
-    def _cover_files(self) -> dict[str, str]:
-        """Mount over the files that lead to a cluster, or make another home directory. Return the variables for it."""
-        home = next(iter(_homes()), None)
-        is_in_home = home is not None and any(path.is_relative_to(home / ".kube") for path in self.kubeconfigs)
-        is_needed = self._needs_kube_directory or is_in_home
+    def _cover_files(self, home: Path | None, *, is_needed: bool) -> dict[str, str]:
+        """Mount over the files that lead to a cluster, and return the variables for the home directory.
+
+        That is another one if mounting is not possible, and a substitute for ``~/.kube`` ``is_needed``.
+        """
         if home and is_needed:
             with suppress(OSError):  # It exists, or the home directory is read-only.
                 (home / ".kube").mkdir(0o750)  # A mount needs it, and kubectl creates it just the same.
@@ -189,8 +189,7 @@ class Cover:
         from crdkit.simulation.supervision.linux import private_mounts
 
         directories = [home / ".kube" for home in _homes() if os.path.isdir(home / ".kube")]  # noqa: PTH112 (it may be out of reach)
-        elsewhere = (path for path in self.kubeconfigs if not any(map(path.is_relative_to, directories)))
-        sources = dict.fromkeys(elsewhere, self._kubeconfig)
+        sources = {path: self._kubeconfig for path in self.kubeconfigs if path.parent not in directories}
         sources |= dict.fromkeys(directories, self._kubeconfig.parent)
         if self._is_in_pod:  # Some clients take even an empty directory of this name for a pod's.
             sources[Path(SERVICE_ACCOUNT).parent] = Path(tempfile.mkdtemp(dir=self._directory))
@@ -243,17 +242,16 @@ def proxies() -> list[str]:
 
 @contextmanager
 def changed_environment(variables: Mapping[str, str | None]) -> Iterator[None]:
-    """Call `set_environment`, and undo that at the end of a ``with`` block."""
+    """Set or, with None, remove some variables of this process during a ``with`` block."""
     previous = {name: os.environ.get(name) for name in variables}
-    set_environment(variables)
+    _set_environment(variables)
     try:
         yield
     finally:
-        set_environment(previous)
+        _set_environment(previous)
 
 
-def set_environment(variables: Mapping[str, str | None]) -> None:
-    """Set or, with None, remove some variables of this process."""
+def _set_environment(variables: Mapping[str, str | None]) -> None:
     for name, value in variables.items():
         if value is None:
             os.environ.pop(name, None)
@@ -301,16 +299,27 @@ def _user_kubeconfigs(search_path: str) -> list[Path]:
 
 
 def _other_kubeconfigs(directory: Path) -> list[str]:
-    """Return the text files below ``~/.kube`` with the word "clusters", apart from those in caches."""
+    """Return the text files below ``~/.kube`` with the word "clusters"."""
     found = []
-    for parent, subdirectories, names in os.walk(directory, followlinks=True):
-        is_deepest = len(Path(parent).relative_to(directory).parts) == _MAX_DEPTH
-        subdirectories[:] = [] if is_deepest else [name for name in subdirectories if "cache" not in name]
+    for parent, _, names in _walk(directory):
         for path in filter(os.path.isfile, (f"{parent}/{name}" for name in names)):
             with suppress(OSError), io.FileIO(path) as file:  # No client can read it either.
                 if b"clusters" in (start := file.read(_START_BYTES)) and b"\0" not in start:
                     found.append(path)
     return found
+
+
+def _may_have_kubeconfigs(directory: Path, known: Sequence[Path]) -> bool:
+    """Return whether ``~/.kube`` has a known kubeconfig, or a link to a directory, which may be too large to search."""
+    linked = (os.path.islink(f"{parent}/{name}") for parent, names, _ in _walk(directory) for name in names)  # noqa: PTH114
+    return any(path.is_relative_to(directory) for path in known) or any(linked)
+
+
+def _walk(directory: Path) -> Iterator[tuple[str, list[str], list[str]]]:
+    """Do what `os.walk` does, without the caches of kubectl."""
+    for parent, subdirectories, names in os.walk(directory):
+        subdirectories[:] = [name for name in subdirectories if "cache" not in name]
+        yield parent, subdirectories, names
 
 
 def _read(path: str | Path) -> bytes:
