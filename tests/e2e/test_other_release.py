@@ -22,6 +22,7 @@ PODS = "/api/v1/namespaces/default/pods"
 NODES = "/api/v1/nodes"
 SPEC = {"containers": [{"name": "c", "image": "i"}]}
 POD = {"metadata": {"name": "a", "finalizers": ["example.com/a"]}, "spec": SPEC | {"hostnameOverride": "abc"}}
+EVICTION = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "a"}}
 LABEL = {"metadata": {"labels": {"a": "b"}}}
 OLDEST = "--kube-version=1.33"
 
@@ -62,12 +63,13 @@ def test_store_and_its_backup_under_an_older_release(tmp_path: Path) -> None:
         assert send(client, "POST", CRDS, build_crd("kite", {})).status == 201
     assert crdkit("storage", "backup", tmp_path / "backup", "--data-dir", tmp_path).exit_code == 0
     assert crdkit("storage", "restore", tmp_path / "backup", "--data-dir", tmp_path / "copy").exit_code == 0
-    for directory in (tmp_path, tmp_path / "copy"):
+    deletions = {tmp_path: ("DELETE", f"{PODS}/a"), tmp_path / "copy": ("POST", f"{PODS}/a/eviction", EVICTION)}
+    for directory, deletion in deletions.items():
         with serving(directory, OLDEST) as client:
             assert_no_write_loses_the_field(client)
             for path in (f"{PODS}/plain", f"{CRDS}/kites.example.com", f"{NODES}/n"):
                 assert send(client, "PATCH", path, LABEL).status == 200
-            assert send(client, "DELETE", f"{PODS}/a").status == 200
+            assert send(client, *deletion).status in (200, 201)
             assert send(client, "PATCH", f"{PODS}/a", {"metadata": {"finalizers": None}}).status == 200
             assert send(client, "GET", f"{PODS}/a").status == 404
 

@@ -42,8 +42,8 @@ class _OutputFile(click.Path):
 
 INPUT_FILE: Final = click.Path(exists=True, dir_okay=False, path_type=Path)
 FILE: Final = click.Path(dir_okay=False, path_type=Path)
-OUTPUT_FILE: Final = _OutputFile(dir_okay=False, readable=False)
 """The type of a file name that need not exist yet."""
+OUTPUT_FILE: Final = _OutputFile(dir_okay=False, readable=False)
 DIRECTORY: Final = click.Path(file_okay=False, path_type=Path)
 _GENERAL: Final = "Options"
 SETTING_PLACES: Final = "crdkit.setting_places"

@@ -224,7 +224,7 @@ async def test_database_that_cannot_be_read_at_present_is_kept(tmp_path: Path) -
     driver = MemoryDriver()
     await fill(driver, 1)
     with closing(sqlite3.connect(tmp_path / "app.db", isolation_level=None)) as connection:
-        connection.executescript("CREATE TABLE notes (x); BEGIN EXCLUSIVE")
+        connection.executescript("CREATE TABLE compaction_jobs (x); BEGIN EXCLUSIVE")
         with pytest.raises(StorageError, match="crdkit did not create it"):
             await back_up(driver, tmp_path / "app.db")
 

@@ -82,7 +82,7 @@ UNMARKED = json.dumps({"findings": json.loads(MARKED)["findings"]}, indent=2).en
 
 @pytest.mark.parametrize("version", [None, 0, "1", True])
 def test_invalid_version_is_not_taken_for_a_newer_one(version: object) -> None:
-    with pytest.raises(ValueError, match="of a baseline must be a number"):
+    with pytest.raises(ValueError, match="of a baseline must be a positive integer"):
         baseline.Baseline(json.dumps({"format": baseline.FORMAT, "version": version, "findings": []}).encode())
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apiserver.resources.admission_plugins.plugins import IMPLEMENTED
 from crdkit.testing.envtest import apiserver_flags, flag_aliases, go_flags
 
@@ -127,3 +127,8 @@ def test_a_suite_can_emulate_an_older_release(values: list[str], served: str) ->
 def test_releases_that_kube_apiserver_does_not_emulate(value: str, message: str) -> None:
     with pytest.raises(ValueError, match=message):
         flag_aliases.emulated_version([value], KubeVersion(1, 34, 3), pytest.fail)
+
+
+def test_an_unknown_release_is_not_taken_for_the_nearest_one() -> None:
+    with pytest.raises(ValueError, match=r"1\.99 is newer"):
+        flag_aliases.emulated_version(["1.99"], SUPPORTED[-1], lambda _: None)

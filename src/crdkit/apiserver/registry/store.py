@@ -84,7 +84,7 @@ class Store:
         guards: Sequence[Guard] = (),
         *,
         canonical: bool = False,
-        begins_deletion: bool = False,
+        is_for_deletion: bool = False,
     ) -> Entry:
         """Store an encoded object if ``key`` is still at revision ``expected`` (0 to create), and return the entry.
 
@@ -92,10 +92,10 @@ class Store:
         spec of its CRD has changed, or the error of `Resource.check_replaceable` or of one of the ``guards``.
 
         ``canonical=True`` lets responses reuse the stored bytes. Pass it only if they need no conversion, pruning or
-        defaulting. A write that ``begins_deletion`` may lose the fields of another release.
+        defaulting. A write that ``is_for_deletion`` may lose the fields of another release.
         """
         limits.check_size(key, encoded.data, expected)
-        if expected and not begins_deletion and (replaced := self.cache.inherited(key)):
+        if expected and not is_for_deletion and (replaced := self.cache.inherited(key)):
             resource.check_replaceable(replaced)
         write = _guarded(resource, guards, key, partial(self.cache.put, key, encoded.data, expected=expected))
         revision = await (resource.serializations.track_write(key, encoded, write) if canonical else write)

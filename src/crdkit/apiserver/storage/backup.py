@@ -27,8 +27,13 @@ REVISION_BUMP: Final = 1_000_000
 DAMAGED: Final = "damaged pages of the database, which may have held objects"
 _CONCURRENT_WRITES: Final = 50
 _WRITE_ERRORS: Final = (sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR_WRITE, sqlite3.SQLITE_IOERR_FSYNC)
-_BACKUP: Final = re.compile(rb"(?s)\ASQLite format 3\x00..\x01\x01.*CREATE TABLE compaction")
-"""Recognizes a backup, even if SQLite cannot read it. The two ones mean that it has no write-ahead log."""
+_BACKUP: Final = re.compile(
+    rb"(?s)\ASQLite format 3\x00..\x01\x01.*CREATE TABLE compaction \(revision INTEGER NOT NULL\)"
+)
+"""Recognizes a backup, even if SQLite cannot read it.
+
+Bytes 18 and 19 are 1 in a database without a write-ahead log, and so not in the store of a server.
+"""
 
 
 class NotEmpty(StorageError):

@@ -138,7 +138,7 @@ def _check_version(data: bytes) -> bool:
     else:
         return False
     if type(version) is not int or version < 1:
-        raise ValueError(f'the "version" of a baseline must be a number, such as {VERSION}')
+        raise ValueError('the "version" of a baseline must be a positive integer')
     if version > VERSION:
         raise ValueError(f"the baseline has version {version}: this crdkit reads up to {VERSION}, use a newer one")
     return True

@@ -51,7 +51,10 @@ def authorization_config(flags: Flags) -> Flags:
 
 
 def emulated_version(values: list[str], binary: KubeVersion, on_unknown: Callable[[str], object]) -> KubeVersion:
-    """Return the release that a ``binary`` serves with the values of ``--emulated-version``, such as ``kube=1.33``."""
+    """Return the release to serve for the values of ``--emulated-version``, such as ``kube=1.33``.
+
+    ``binary`` is the release of the kube-apiserver that gets the flag. ``on_unknown`` is as in `KubeVersion.parse`.
+    """
     emulated = binary
     settings = [item if "=" in item else f"kube={item}" for item in split_lists(values)]
     for setting in settings:
@@ -63,6 +66,11 @@ def emulated_version(values: list[str], binary: KubeVersion, on_unknown: Callabl
         if len(settings) > 1:
             raise ValueError(f"duplicate version flag, {settings[0]} and {settings[1]}")
         emulated = KubeVersion.parse(version, on_unknown)
-        if emulated[:2] > binary[:2]:
+        if _requested(emulated) > _requested(binary):
             raise ValueError(f"emulation version {version} is newer than kube-apiserver {binary}")
     return binary if emulated[:2] == binary[:2] else emulated
+
+
+def _requested(kube: KubeVersion) -> list[int]:
+    """Return the major and the minor number that were asked for, even if crdkit does not know that release."""
+    return [int(number) for number in (kube.in_place_of or str(kube)).split(".")[:2]]

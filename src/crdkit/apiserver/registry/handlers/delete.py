@@ -130,7 +130,7 @@ async def _attempt(
         return Deletion(obj, entry, removed=True)
     if not options.dry_run and (encoded := await resource.encode(terminating)).data != entry.value:
         canonical = resource.serializations.is_canonical(entry) and not resource.uses_webhook
-        entry = await store.put(resource, entry.key, encoded, entry.revision, canonical=canonical, begins_deletion=True)
+        entry = await store.put(resource, entry.key, encoded, entry.revision, canonical=canonical, is_for_deletion=True)
     # Even with a grace period of zero, watchers see a MODIFIED event before the DELETED event.
     removed = graceful is not None and strategy.should_delete_during_update(graceful, graceful)
     if removed and not options.dry_run:

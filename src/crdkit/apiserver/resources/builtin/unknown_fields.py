@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.types import PRIMITIVES, find_type_name, get_type, json_fields, split_container
 
 _DERIVED: Final = ("observedGeneration", "declaredFeatures")
-"""These describe other fields or the kubelet. A release that lacks one does not update it, so it would be wrong."""
+"""These describe other fields or the kubelet. A release that lacks one cannot keep it up to date."""
 
 
 def find_unknown_field(stored: JsonObject, fallback_type: str, kube: KubeVersion) -> str | None:

@@ -29,7 +29,13 @@ async def read_pod(store: Store, pods: Resource, namespace: str, name: str) -> t
 
 
 async def change_pod(
-    store: Store, pods: Resource, ctx: WriteContext, name: str, change: Callable[[JsonObject], None]
+    store: Store,
+    pods: Resource,
+    ctx: WriteContext,
+    name: str,
+    change: Callable[[JsonObject], None],
+    *,
+    is_for_deletion: bool = False,
 ) -> Entry:
     """Read a pod, let ``change`` modify it in place, and store it, retrying if another write gets there first.
 
@@ -41,5 +47,5 @@ async def change_pod(
         change(pod)
         with contextlib.suppress(Conflict):  # Retry after a concurrent write.
             if not ctx.options.dry_run and (encoded := await pods.encode(pod)).data != entry.value:
-                entry = await store.put(pods, entry.key, encoded, entry.revision)
+                entry = await store.put(pods, entry.key, encoded, entry.revision, is_for_deletion=is_for_deletion)
             return entry

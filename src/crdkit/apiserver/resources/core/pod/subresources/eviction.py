@@ -64,7 +64,7 @@ async def evict(store: Store, pods: Resource, ctx: WriteContext, eviction: JsonO
 
     if not options.dry_run:
         options.uid = options.uid or pod["metadata"]["uid"]  # A pod that replaces this one has not been charged.
-        await change_pod(store, pods, ctx, name, mark)
+        await change_pod(store, pods, ctx, name, mark, is_for_deletion=True)
         options.resource_version = None
     deletion = await delete_entry(store, pods, entry.key, options)
     return success_status(deletion.entry, store.kube)
