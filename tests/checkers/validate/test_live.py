@@ -122,7 +122,11 @@ def test_what_neither_the_cluster_nor_the_input_has_is_an_error(apiserver: Serve
         'namespaces "shop" not found (move the Namespace up from line 4)'
     ]
     write({"a.yaml": in_shop, "b.yaml": obj("Namespace", "shop")})
-    assert validate("a.yaml", "b.yaml", "--against=cluster:")["findings"] == []
+    assert validate("b.yaml", "a.yaml", "--against=cluster:")["findings"] == []
+    (late,) = validate("a.yaml", "b.yaml", "--against=cluster:")["findings"]
+    assert (late["severity"], late["message"].endswith("unless b.yaml is applied first")) == ("warning", True)
+    piped = f"{json.dumps(in_shop)}\n{json.dumps(obj('Namespace', 'shop'))}\n"
+    assert crdkit("validate", "-", "--against=cluster:", stdin=piped).exit_code == 1
     assert errors(widget("a")) == ['no matches for kind "Widget" in version "example.com/v1"']
     assert errors(widget("a"), WIDGET_CRD) == []
     assert errors(pod(serviceAccountName="b")) == [

@@ -9,7 +9,7 @@ import pytest
 from crdkit.testing import Server
 from tests.support.checkers.repository import deployment, obj, project, write  # noqa: F401
 from tests.support.cli.commands import validate
-from tests.support.programs import needs_helm
+from tests.support.programs import needs_helm, needs_kustomize
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("project")]
 
@@ -89,21 +89,48 @@ def test_an_update_is_charged_only_the_difference(apiserver: Server) -> None:
     assert in_file(service("a"), service("b", "LoadBalancer")) == []
 
 
-def test_directories_do_not_share_their_usage_and_processes_do(apiserver: Server) -> None:
+def test_all_plain_files_share_their_usage_in_any_number_of_processes(apiserver: Server) -> None:
     enforce(apiserver, quota(secrets=500))
-    many = stream(*(secret(f"s{number}") for number in range(501)))
-    write({"a/a.yaml": many, "b/a.yaml": secret("other")})
-    assert rejected("a", "b", "--jobs=2") == ["s500"]
+    write({"a/a.yaml": stream(*(secret(f"s{number}") for number in range(500))), "test/a.yaml": secret("other")})
+    assert rejected("a", "test", "--jobs=2") == ["other"]
 
 
-def test_new_limits_apply_unless_they_come_later_in_the_same_file(apiserver: Server) -> None:
+@needs_kustomize
+def test_each_overlay_begins_with_the_usage_of_the_cluster(apiserver: Server) -> None:
+    enforce(apiserver, quota(secrets=1))
+    for name in ("prod", "staging"):
+        write({f"{name}/kustomization.yaml": {"resources": ["a.yaml"]}, f"{name}/a.yaml": secret(name)})
+    assert rejected("prod", "staging") == []
+
+
+def test_new_limits_apply_to_the_objects_that_follow_them(apiserver: Server) -> None:
     enforce(apiserver, quota(secrets=0))
     assert in_file(quota(secrets=0, pods=0), secret("a")) == ["a"]
+    assert in_file(quota(pods=0), secret("a")) == ["a"]  # The update keeps a limit that it does not name.
     assert in_file(quota(secrets=1, configmaps=0), secret("a"), obj("ConfigMap", "c")) == []
     assert in_file(secret("a"), quota(secrets=1)) == ["a"]
-    write({"a.yaml": secret("a"), "b.yaml": quota(secrets=1), "c.yaml": quota(secrets="many")})
-    assert rejected("a.yaml", "b.yaml") == []
-    assert len(validate("a.yaml", "c.yaml", "--against=cluster:")["findings"]) == 1
+
+
+def test_only_a_workload_that_changes_needs_room_for_a_pod(apiserver: Server) -> None:
+    apiserver.apply(unchanged := deployment())
+    enforce(apiserver, quota(pods=0))
+    write({"same.yaml": unchanged, "more.yaml": unchanged | {"spec": unchanged["spec"] | {"replicas": 2}}})
+    assert validate("same.yaml", "--against=cluster:")["findings"] == []
+    assert [finding["severity"] for finding in validate("more.yaml", "--against=cluster:")["findings"]] == ["warning"]
+
+
+@needs_helm
+def test_an_install_has_no_objects_of_an_upgrade(apiserver: Server) -> None:
+    enforce(apiserver, quota(services=3))
+    name = "r{{ .Release.Revision }}"
+    assert in_chart(service(f"a{name}"), hook(service(f"b{name}"), "pre-install,pre-upgrade")) == []
+
+
+@needs_helm
+def test_another_driver_of_helm_needs_no_secret(apiserver: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    enforce(apiserver, quota(secrets=0))
+    monkeypatch.setenv("HELM_DRIVER", "configmap")
+    assert in_chart(service("a")) == []
 
 
 @needs_helm
@@ -133,5 +160,7 @@ def test_a_hook_keeps_its_share_until_it_is_deleted(apiserver: Server) -> None:
     assert in_chart(service("a"), hook(service("b"), "pre-install")) == ["a"]
     assert in_chart(service("a"), hook(service("b"), "pre-install", "hook-succeeded")) == []
     assert in_chart(service("a"), hook(service("b"), "post-install", "hook-succeeded")) == ["b"]
+    temporary = [hook(service(name), "pre-install", "hook-succeeded") for name in "ba"]
+    assert in_chart(*temporary) == ["b"]  # Helm sorts hooks by their names.
     apiserver.request("POST", "/api/v1/namespaces/default/services", hook(service("b"), "pre-install"))
     assert in_chart(hook(service("b"), "pre-install")) == []

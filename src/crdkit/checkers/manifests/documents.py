@@ -131,6 +131,8 @@ class Document:
     """The guesses, such as made-up Helm values, that may give the object errors which the deployed one lacks."""
     is_create_only: bool = False
     """Whether the object is only ever created, and never updated, like the CRDs in a chart's ``crds``."""
+    is_only_for_upgrade: bool = False
+    """Whether a chart renders the object only for an upgrade, or renders it differently for an install."""
     may_use_lookup: bool = False
     """Whether Helm's ``lookup`` may change the object or leave it out. It is set only for an update."""
     release_digest: bytes = b""

@@ -13,7 +13,7 @@ steps:
 5. `runner` applies the steps of a batch and reports the responses. `sender` sends each manifest as its deploy tool
    would (`delivery`, `releases`), guesses its unknown values (`unknown_values`), and tries a workload's first pod
    (`pods`, `workloads`). `assumptions` finds the uncertain errors, and `gate_hints` those that a feature gate causes.
-   `quota_usage` charges the objects to a live cluster's quotas, as far as their `order` is known.
+   `quota_usage` charges the objects to a live cluster's quotas, in the order in which they are sent.
 
 These terms are used throughout:
 

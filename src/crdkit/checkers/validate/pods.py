@@ -28,6 +28,7 @@ from crdkit.checkers.validate.unknown_values import guesses
 
 _TOKEN_VOLUME: Final = "kube-api-access-xxxxx"  # noqa: S105 (the name of a volume)
 """The name of the volume for the ServiceAccount's token. Its suffix is random on a real server."""
+_OVER_QUOTA: Final = "exceeded quota: "
 _SET_BY_OTHER_OBJECTS: Final = {
     "serviceAccountName": ("imagePullSecrets",),
     "priorityClassName": ("priority", "preemptionPolicy"),
@@ -44,10 +45,11 @@ class PodCheck:
         self._policies = [step.document.value for step in steps if step.stage in (Stage.PARAM, Stage.POLICY)]
         """The admission policies and their parameters."""
 
-    async def check(self, manifest: JsonObject, result: ValidationResult) -> ValidationResult:
+    async def check(self, manifest: JsonObject, result: ValidationResult, old: JsonObject) -> ValidationResult:
         """Return the response to a manifest, with errors or warnings added if it is a workload whose pod is rejected.
 
         A rejection is only a warning if the workload has no pods at present, or if it may be due to a made-up value.
+        If the ``old`` version has the same spec, its pods are part of a quota's usage already.
         """
         if result.object is None or group_kind(manifest) not in workloads.CONTROLLERS:
             return result
@@ -57,7 +59,8 @@ class PodCheck:
             workload = workload | {"metadata": workload["metadata"] | {"name": name}}
         pod = _with_service_account(workloads.first_pod(workload), mounts_token=True)
         response = await self._create(workload, pod)
-        if response.accepted:
+        is_counted = workload.get("spec") == old.get("spec") and _OVER_QUOTA in response.message
+        if response.accepted or is_counted:
             return result
         if workloads.is_idle(workload):
             summary = "if it is started, its pods cannot be created"
@@ -111,7 +114,7 @@ class PodCheck:
         the pod's ``priority``.
         """
         if not check_of(error).policy:
-            return "exceeded quota: " in error.message
+            return _OVER_QUOTA in error.message
         if not check_of(error).has_run:  # The policy's parameters are missing, for example.
             return True
         if any(variables.VARIABLE.search(json.encode(policy).decode()) for policy in self._policies):

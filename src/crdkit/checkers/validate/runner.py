@@ -51,8 +51,8 @@ class Runner:
     ) -> None:
         self._cluster = cluster
         live = settings.cluster
-        self._quotas = QuotaUsage(cluster, steps, plan, live, settings) if live and live.quotas else None
-        self._steps = self._quotas.in_order(steps) if self._quotas else steps
+        self._quotas = QuotaUsage(cluster, steps, live, settings) if live and live.quotas else None
+        self._steps = self._quotas.as_sent(steps) if self._quotas else steps
         self._kinds = plan.kinds
         self._patches = plan.patches
         self._settings = settings
@@ -114,8 +114,9 @@ class Runner:
         outcome = await self._sender.validate(prepared, store=self._must_store(step))
         if step.document.is_approximate:
             outcome = outcome._replace(result=assumptions.without_placeholder_errors(step.document, outcome.result))
-        elif self._quotas and outcome.result.object and not (outcome.guessed or step.document.is_unused):
-            self._quotas.charge(step, outcome.result.object)  # A made-up value must not reject other objects.
+        is_made_up = outcome.guessed or step.document.is_approximate or step.document.is_unused
+        if self._quotas and outcome.result.object and not is_made_up:
+            self._quotas.charge(step, outcome.result.object)
         uncertain = await assumptions.uncertain_errors(prepared, outcome.result, self._sender, self._settings)
         uncertain |= assumptions.patched_errors(prepared, outcome.result, self._patches)
         if self._settings.cluster:

@@ -96,7 +96,7 @@ class Sender:
 
         async def send(manifest: JsonObject, *, final: bool) -> ValidationResult:
             result = await self._deliver(step, manifest, store=store and final)
-            return await self._pods.check(manifest, result)
+            return await self._pods.check(manifest, result, self._plan.exported.get(step.key, {}))
 
         problem = await self._store_previous(step, step.previous.value) if step.previous else ""
         old = self.old_version(step)

@@ -2,22 +2,16 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
-
-from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import subtract_lists
 
 
-def with_limits_of(manifest: JsonObject, quota: JsonObject) -> JsonObject:
-    """Return a live quota with the limits of the manifest that updates it. The usage of a new limit is not known."""
-    used, hard = mapping_at(quota, "status", "used"), {}
-    for name, limit in mapping_at(manifest, "spec", "hard").items():
-        if name in used:
-            with suppress(QuantityError):  # The manifest gets that error.
-                hard[name] = str(parse_quantity(str(limit)))
+def with_limits_of(updated: JsonObject, quota: JsonObject) -> JsonObject:
+    """Return a live quota with the limits of its ``updated`` version. The usage of a new limit is not known."""
+    used = mapping_at(quota, "status", "used")
+    hard = {name: limit for name, limit in mapping_at(updated, "spec", "hard").items() if name in used}
     return quota | {"status": {"hard": hard, "used": used}}
 
 

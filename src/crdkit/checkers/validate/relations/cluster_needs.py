@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.apimachinery.meta.paths import METADATA, SPEC
+from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.manifests.renderers.helm.flags import CREATE_NAMESPACE, boolean_in, namespace_in
 from crdkit.checkers.report.findings import Finding
-from crdkit.checkers.validate import order
 from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.live.state import NAMESPACE, ClusterState, service_account_of
 from crdkit.checkers.validate.plan import Step
@@ -29,29 +28,42 @@ def findings(
     options = settings.helm_option
     created_by_helm = namespace_in(options) if boolean_in(options, CREATE_NAMESPACE) else ""
 
-    def is_missing(key: ObjectKey, step: Step) -> bool:
-        return key in state.absent and all(order.is_earlier_in_file(step, other) for other in providers.get(key, ()))
-
     for step in checked:
         name = step.key.namespace
         is_created = name == created_by_helm and step.document.origin.tool is Tool.HELM
         namespace, account = ObjectKey(NAMESPACE, "", name), service_account_of(step.key, step.document.value)
-        if not is_created and is_missing(namespace, step):
-            message = f'namespaces "{name}" not found{_advice(providers.get(namespace))}'
-            yield relation_finding(step, METADATA / "namespace", message)
+        if namespace in state.absent and not is_created:
+            message = f'namespaces "{name}" not found'
+            yield from _lacking(step, METADATA / "namespace", message, providers.get(namespace, ()))
         elif step.key in existing:
             yield from _outdated(step, existing[step.key])
         elif name in state.terminating:
             message = f"unable to create new content in namespace {name} because it is being terminated"
             yield relation_finding(step, METADATA / "namespace", message)
-        elif account and is_missing(account, step):
-            problem = f'serviceaccount "{account.name}" not found{_advice(providers.get(account))}'
+        elif account and account in state.absent:
+            problem = f'serviceaccount "{account.name}" not found'
             message = f"error looking up service account {name}/{account.name}: {problem}"
-            yield relation_finding(step, SPEC / "serviceAccountName", message)
+            yield from _lacking(step, SPEC / "serviceAccountName", message, providers.get(account, ()))
 
 
-def _advice(late: Sequence[Step] | None) -> str:
-    return f" (move the {late[0].key.group_kind.kind} up from line {late[0].document.line()})" if late else ""
+def _lacking(step: Step, field: FieldPath, message: str, providers: Sequence[Step]) -> Iterator[Finding]:
+    """Yield a finding for an object that a step needs and the cluster lacks, unless a provider comes in time.
+
+    kubectl keeps the order of manifests that are not rendered. Across files, the user may choose another one.
+    """
+    if not providers:
+        yield relation_finding(step, field, message)
+    elif all(_is_sent_later(provider, step) for provider in providers):
+        first, kind = providers[0].document, providers[0].key.group_kind.kind
+        if first.file == step.document.file:
+            yield relation_finding(step, field, f"{message} (move the {kind} up from line {first.line()})")
+        else:
+            yield step.finding(field, f"{message}, unless {first.file} is applied first")
+
+
+def _is_sent_later(provider: Step, step: Step) -> bool:
+    is_rendered = provider.document.origin.label or step.document.origin.label
+    return provider.is_input and not is_rendered and provider.subject.number > step.subject.number
 
 
 def _outdated(step: Step, old: Document) -> Iterator[Finding]:

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from pathlib import PurePath
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests import exclusions
+from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import defined_kind
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Tool
 from crdkit.checkers.report.findings import Finding
-from crdkit.checkers.validate import order, updates
+from crdkit.checkers.validate import updates
 from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Role, Step
 
@@ -30,7 +33,7 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
         if document.is_in_base or (not step.is_context and (step.role is Role.EXISTING or document.is_create_only)):
             continue
         overlay = NO_OVERLAY if is_one_cluster else step.overlay
-        unit = "" if step.is_context else order.applied_with(document)
+        unit = "" if step.is_context else _applied_with(document)
         scope = step.key, step.role, overlay, unit
         previous = seen.get(scope)
         seen[scope] = step
@@ -41,6 +44,18 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
             yield step.finding(ROOT, message)
         elif previous.document.value != document.value and previous.document.source is not document.source:
             yield step.finding(ROOT, f"{message}; the last definition is used")
+
+
+def _applied_with(document: Document) -> str:
+    """Return a name that the manifests which are applied together share: their rendering, or else their directory.
+
+    Each stream stands alone, and so does each file in a directory such as ``examples`` or ``tests``.
+    """
+    if document.origin.is_stream:
+        return document.file
+    if document.origin.label:
+        return document.origin.label
+    return document.file if exclusions.test_directory(document.file) else str(PurePath(document.file).parent)
 
 
 def installed_too_early(steps: Sequence[Step], checked: Sequence[Step]) -> Iterator[Finding]:

@@ -1,6 +1,6 @@
 """Finds the hooks that need an object of their own release at a time when that object does not exist.
 
-`order` has the *schedule* of a release, which says when each of its objects is created.
+`schedules` has the *schedule* of a release, which says when each of its objects is created.
 Helm waits for a hook that is a Job or a Pod, so such a hook never gets an object that comes later. An object that the
 release does not define is assumed to exist.
 """
@@ -21,11 +21,11 @@ from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, Severity, field_text
-from crdkit.checkers.validate import order, updates, workloads
+from crdkit.checkers.validate import schedules, updates, workloads
 from crdkit.checkers.validate.assumptions import relation_finding
-from crdkit.checkers.validate.order import Creation, Phase
 from crdkit.checkers.validate.plan import Role, Step
 from crdkit.checkers.validate.relations import pod_needs
+from crdkit.checkers.validate.schedules import Creation, Phase
 
 Exists: TypeAlias = Callable[[Document], bool]
 """Returns whether the server on which a release is installed already has the object of a manifest."""
@@ -100,7 +100,7 @@ def _missing(
     release: Sequence[Step], operation: str, existing: Collection[ObjectKey], exists: Exists
 ) -> Iterator[Finding]:
     """Yield the findings for an ``operation``, ``install`` or ``upgrade``, in a cluster with ``existing`` objects."""
-    schedule = list(order.schedule(release, operation))
+    schedule = list(schedules.schedule(release, operation))
     creations = grouped(schedule, lambda creation: _target(creation.step))
     defined = {_target(step): step for step in release if not step.document.is_unused}
     yield from _deleted_too_early(schedule, creations)

@@ -320,6 +320,9 @@ class HelmRun:
             upgraded = [replace(document, assumptions=known.get(object_key(document.value), ())) for document in result]
             values = {object_key(document.value): document.value for document in upgraded}
             only_installed = [item for item in installed if values.get(object_key(item.value)) != item.value]
+            same = {object_key(item.value) for item in installed if values.get(object_key(item.value)) == item.value}
+            for document in upgraded:
+                document.is_only_for_upgrade = object_key(document.value) not in same
             objects = [*(replace(document, is_create_only=True) for document in only_installed), *upgraded]
         if alternatives.LOOKUP.search(self._chart.templates):
             for document in objects:
