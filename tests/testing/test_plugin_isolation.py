@@ -180,6 +180,26 @@ def administrator(apiserver_session):
     config.load_kube_config()
     assert user() == "admin"
 
+@pytest.fixture(scope="class")
+def explicit(apiserver_session):
+    with apiserver_session.redirect_clients():
+        yield
+
+@pytest.fixture(scope="module")
+def other(apiserver_session):
+    with choose(apiserver_session, WIDE_WAY, "other"):
+        yield
+
+@pytest.mark.usefixtures("apiserver", "explicit")
+class TestAdministrator:
+    def test_first(self):
+        config.load_kube_config()
+        assert user() == "admin"
+
+    def test_beside_a_wider_choice(self, other):
+        config.load_kube_config()
+        assert user() == "admin"
+
 @pytest.mark.usefixtures("apiserver", "narrow")
 class TestClass:
     def test_first(self):
@@ -196,6 +216,12 @@ class TestClass:
 
 def test_later(apiserver, wide):
     assert user() == WIDE_USER
+
+def test_a_fixture_at_run_time_keeps_the_choice_of_the_test(apiserver, wide, request):
+    with choose(apiserver, NARROW_WAY, "own"):
+        config.load_kube_config()
+        request.getfixturevalue("tmp_path_factory")
+        assert user() == "own"
 """
 CACHES = """
 import subprocess

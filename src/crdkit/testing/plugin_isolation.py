@@ -22,6 +22,8 @@ _IS_PROTECTED: Final = pytest.StashKey[bool]()
 _SCOPES: Final = ("session", "package", "module", "class", "function")
 _CHOICES: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", "Choice"]]()
 """What each fixture that outlasts a test has made the default of clients."""
+_ARE_CHOICES_KNOWN: Final = pytest.StashKey[bool]()
+"""Whether nothing but those has chosen a user in this test: no fixture is being set up, and its own have not begun."""
 _REDIRECTIONS: Final = pytest.StashKey[list[tuple["Server", ExitStack]]]()
 """The blocks of `redirected` that have not ended."""
 _UNFINISHED: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", Any]]()
@@ -83,6 +85,16 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         protect(item.config)
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
+    """Note that a test has not chosen a user yet."""
+    item.config.stash[_ARE_CHOICES_KNOWN] = True
+    try:
+        return (yield)
+    finally:
+        item.config.stash[_ARE_CHOICES_KNOWN] = False
+
+
 @pytest.hookimpl(wrapper=True, tryfirst=True)  # Its finalizers must run last.
 def pytest_fixture_setup(
     fixturedef: pytest.FixtureDef[Any], request: pytest.FixtureRequest
@@ -94,12 +106,14 @@ def pytest_fixture_setup(
     unfinished = stash.setdefault(_UNFINISHED, {})
     unfinished[fixturedef] = request
     request.addfinalizer(partial(unfinished.pop, fixturedef, None))
+    are_known, stash[_ARE_CHOICES_KNOWN] = stash.get(_ARE_CHOICES_KNOWN, False), False
     if request.scope == "function":
         return (yield)
     from crdkit.testing.redirect import Choice
 
-    # pytest sets up a fixture for the first test that needs it. That must not change which user the others have.
-    narrower = _choices(request.config, _SCOPES[_SCOPES.index(fixturedef.scope) + 1 :])
+    # If an earlier test has set up narrower fixtures, their choices are made again after this one's. That is not done
+    # for a fixture that is requested at run time, because it would also replace a choice that the test has made.
+    narrower = _choices(request.config, _SCOPES[_SCOPES.index(fixturedef.scope) + 1 :]) if are_known else []
     for other in reversed(narrower):
         other.end()
     choice, choices = Choice(), stash.setdefault(_CHOICES, {})
@@ -110,6 +124,7 @@ def pytest_fixture_setup(
             return (yield)
     finally:
         choices[fixturedef] = choice
+        stash[_ARE_CHOICES_KNOWN] = are_known
         _repeat(request.config, narrower)
 
 

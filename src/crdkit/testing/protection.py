@@ -75,10 +75,11 @@ class Protection:
         return construct
 
     def _updated(self, environment: dict[str, str]) -> dict[str, str]:
-        """Give a copy of the variables from before the tests the present ``KUBECONFIG``, if crdkit had set its own.
+        """Return a child's variables with the present ``KUBECONFIG``, if they have crdkit's from before the tests.
 
-        With ``crdkit_autostart``, that is the administrator's, and looks as if the test had asked for that user.
+        With ``crdkit_autostart``, such a copy names the administrator's kubeconfig, as if the test had chosen that.
         """
+        # pytest gives this variable a new value for each test.
         is_from_before = environment.get(_CURRENT_TEST) == self._outer_test != os.environ.get(_CURRENT_TEST)
         kubeconfig = environment.get(user_clusters.TEST_KUBECONFIG_VARIABLE)
         if is_from_before and kubeconfig and kubeconfig == environment.get("KUBECONFIG"):

@@ -29,6 +29,8 @@ logger = logging.getLogger(__name__)
 _UNCONFIGURED_HOSTS: Final = ("", "http://localhost")  # This depends on the library's version.
 _LOADED_ON_IMPORT: Final[set[Any]] = set()
 """The ``Configuration`` classes for which a module has loaded a default. It will not do so again for the next test."""
+_ACTIVE: Final[list[Address]] = []
+"""The argument of each block of `redirect_clients` that has not ended."""
 
 
 @contextmanager
@@ -44,6 +46,8 @@ def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
         stack.callback(_refresh_kopf_login)
         stack.enter_context(protection.leading_to(address.url, str(address.kubeconfig)))
         _refresh_kopf_login()
+        _ACTIVE.append(address)
+        stack.callback(_ACTIVE.remove, address)
         yield
 
 
@@ -61,9 +65,9 @@ class Choice:
     @contextmanager
     def recording(self) -> Iterator[None]:
         """Note what a ``with`` block changes, and has not undone at its end."""
-        earlier, before = os.environ.get("KUBECONFIG"), _default_configurations()
+        earlier, depth, before = os.environ.get("KUBECONFIG"), len(_ACTIVE), _default_configurations()
         yield
-        if (search_path := os.environ.get("KUBECONFIG")) and search_path != earlier:
+        if (search_path := os.environ.get("KUBECONFIG")) and (search_path != earlier or len(_ACTIVE) > depth):
             self._search_path = search_path
             self._is_redirection = search_path == os.environ.get(user_clusters.TEST_KUBECONFIG_VARIABLE)
             self._servers = connection_guard.configured_clusters(search_path.split(os.pathsep))
@@ -85,7 +89,7 @@ class Choice:
             yield
 
     def end(self) -> None:
-        """Undo the choice of a kubeconfig before the end of the blocks of `repeated`."""
+        """End the blocks of `repeated` early. If those have redirected clients, later configurations are undone too."""
         while self._repetitions:
             self._repetitions[-1].close()
 

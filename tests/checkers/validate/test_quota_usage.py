@@ -115,6 +115,9 @@ def test_only_a_workload_that_changes_needs_room_for_a_pod(apiserver: Server) ->
     apiserver.apply(unchanged := deployment())
     enforce(apiserver, quota(pods=0))
     write({"same.yaml": unchanged, "more.yaml": unchanged | {"spec": unchanged["spec"] | {"replicas": 2}}})
+    assert len(validate("same.yaml", "--against=cluster:")["findings"]) == 1
+    path = "/apis/apps/v1/namespaces/default/deployments/a/status"
+    apiserver.request("PUT", path, apiserver.get("Deployment", "a") | {"status": {"replicas": 1}})
     assert validate("same.yaml", "--against=cluster:")["findings"] == []
     assert [finding["severity"] for finding in validate("more.yaml", "--against=cluster:")["findings"]] == ["warning"]
 

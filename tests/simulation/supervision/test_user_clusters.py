@@ -39,6 +39,14 @@ def test_a_user_without_a_cluster_notices_nothing(home: Path) -> None:
     assert list(home.iterdir()) == []
 
 
+def test_a_linked_directory_without_a_kubeconfig_is_no_cluster(home: Path) -> None:
+    for name in (".kube", "plugins"):
+        (home / name).mkdir()
+    (home / ".kube/plugins").symlink_to(home / "plugins")
+    with Cover():
+        assert "KUBECONFIG" not in os.environ
+
+
 def test_every_kubeconfig_leads_to_the_dead_end_and_then_to_the_test_server(home: Path, decoy: Decoy) -> None:
     decoy.write_kubeconfig(home / ".kube/config")
     (home / "test").write_text("the test server")

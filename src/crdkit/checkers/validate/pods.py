@@ -14,7 +14,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import warning_about
 from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.apiserver.auth.user import AUTHENTICATED, service_account_user
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.admission_plugins.service_account import mount_token
@@ -29,6 +29,8 @@ from crdkit.checkers.validate.unknown_values import guesses
 _TOKEN_VOLUME: Final = "kube-api-access-xxxxx"  # noqa: S105 (the name of a volume)
 """The name of the volume for the ServiceAccount's token. Its suffix is random on a real server."""
 _OVER_QUOTA: Final = "exceeded quota: "
+_POD_COUNTS: Final = ("replicas", "currentNumberScheduled", "active", "succeeded")
+"""The fields in the status of workloads that count their pods."""
 _SET_BY_OTHER_OBJECTS: Final = {
     "serviceAccountName": ("imagePullSecrets",),
     "priorityClassName": ("priority", "preemptionPolicy"),
@@ -49,7 +51,7 @@ class PodCheck:
         """Return the response to a manifest, with errors or warnings added if it is a workload whose pod is rejected.
 
         A rejection is only a warning if the workload has no pods at present, or if it may be due to a made-up value.
-        If the ``old`` version has the same spec, its pods are part of a quota's usage already.
+        If the live ``old`` version has the same spec and a pod, a quota needs no room for another.
         """
         if result.object is None or group_kind(manifest) not in workloads.CONTROLLERS:
             return result
@@ -59,7 +61,8 @@ class PodCheck:
             workload = workload | {"metadata": workload["metadata"] | {"name": name}}
         pod = _with_service_account(workloads.first_pod(workload), mounts_token=True)
         response = await self._create(workload, pod)
-        is_counted = workload.get("spec") == old.get("spec") and _OVER_QUOTA in response.message
+        has_pod = any(value_at(old, "status", name) for name in _POD_COUNTS)
+        is_counted = has_pod and workload.get("spec") == old.get("spec") and _OVER_QUOTA in response.message
         if response.accepted or is_counted:
             return result
         if workloads.is_idle(workload):

@@ -1,7 +1,8 @@
 """Follows how the input uses up the ResourceQuotas of a live cluster, which dry runs alone would not show.
 
-A *deployment* is one rendering, one stream, or the plain files of one overlay. Each begins with the cluster's quotas,
-and each of its manifests finds them as the earlier ones have left them. The in-memory server does the rejecting.
+The manifests that are sent together are those of one rendering, of one stream, or the plain ones, unless `overlays` has
+divided those. Each such group begins with the cluster's quotas, and each of its manifests finds them as the earlier
+ones have left them. The in-memory server does the rejecting.
 """
 
 from __future__ import annotations
@@ -41,14 +42,14 @@ class QuotaUsage:
     def __init__(self, cluster: TargetCluster, steps: Sequence[Step], state: ClusterState, settings: Settings) -> None:
         self._cluster = cluster
         self._state = state
-        self._deployments: dict[tuple[Overlay, str], _Deployment] = {}
+        self._groups: dict[tuple[Overlay, str], _Quotas] = {}
         self._creations: dict[int, Creation] = {}
         """When each manifest is first sent, by its number. One that this install or upgrade leaves out is missing."""
         checked = (step for step in steps if step.role is Role.CHECKED)
-        for name, together in grouped(checked, _deployment_of).items():
-            self._deployments[name] = deployment = _Deployment(state, settings)
+        for name, together in grouped(checked, _group_of).items():
+            self._groups[name] = group = _Quotas(state, settings)
             if adds_record(together, state, settings):
-                deployment.count(together[0].document.release_namespace, "secrets", None, {})
+                group.count(together[0].document.release_namespace, "secrets", None, {})
             for creation in self._schedule(together):
                 self._creations.setdefault(creation.step.subject.number, creation)
 
@@ -64,7 +65,7 @@ class QuotaUsage:
     async def prepare(self, step: Step) -> None:
         """Store the quotas of a step's namespace as its request would find them."""
         if creation := self._creations.get(step.subject.number):
-            found = self._deployments[_deployment_of(step)].found_by(creation, self._resource(step))
+            found = self._groups[_group_of(step)].found_by(creation, self._resource(step))
         else:  # A quota without a status rejects nothing.
             found = [quota | {"status": {}} for quota in self._state.quotas.get(step.key.namespace, ())]
         for quota in found:
@@ -73,7 +74,7 @@ class QuotaUsage:
     def charge(self, step: Step, obj: JsonObject) -> None:
         """Count the object that the server has made of a step's manifest."""
         if (creation := self._creations.get(step.subject.number)) and step.key.namespace in self._state.quotas:
-            self._deployments[_deployment_of(step)].write(creation, self._resource(step), obj)
+            self._groups[_group_of(step)].write(creation, self._resource(step), obj)
 
     def _schedule(self, together: Sequence[Step]) -> Iterator[Creation]:
         if together[0].document.origin.tool is Tool.UNKNOWN:
@@ -87,13 +88,13 @@ class QuotaUsage:
         return str(resource.info.group_resource) if resource else ""
 
 
-def _deployment_of(step: Step) -> tuple[Overlay, str]:
+def _group_of(step: Step) -> tuple[Overlay, str]:
     origin = step.document.origin
     return step.overlay, step.document.file if origin.is_stream else origin.label
 
 
-class _Deployment:
-    """The quotas of each namespace, with the limits and the usage that the writes so far have given them."""
+class _Quotas:
+    """The quotas of each namespace, with the limits and the usage that the writes of one group have given them."""
 
     def __init__(self, state: ClusterState, settings: Settings) -> None:
         self._live = state.objects

@@ -156,7 +156,7 @@ class Cover:
         if self.outer_kubeconfig:
             _overwrite(self._kubeconfig, _read(self.outer_kubeconfig))
         home = next(iter(_homes()), None)
-        is_in_home = home is not None and _may_have_kubeconfigs(home / ".kube", self.kubeconfigs)
+        is_in_home = home is not None and _has_kubeconfigs(home / ".kube", self.kubeconfigs)
         is_needed = self._needs_kube_directory or is_in_home
         if self.kubeconfigs or self._is_in_pod or is_needed:
             kubeconfig = self.outer_kubeconfig or str(self._kubeconfig)
@@ -169,7 +169,7 @@ class Cover:
     def _cover_files(self, home: Path | None, *, is_needed: bool) -> dict[str, str]:
         """Mount over the files that lead to a cluster, and return the variables for the home directory.
 
-        That is another one if mounting is not possible, and a substitute for ``~/.kube`` ``is_needed``.
+        If mounting is not possible and a substitute for ``~/.kube`` ``is_needed``, they name another home directory.
         """
         if home and is_needed:
             with suppress(OSError):  # It exists, or the home directory is read-only.
@@ -298,21 +298,24 @@ def _user_kubeconfigs(search_path: str) -> list[Path]:
     return list(dict.fromkeys(Path(path).absolute() for path in existing))
 
 
-def _other_kubeconfigs(directory: Path) -> list[str]:
-    """Return the text files below ``~/.kube`` with the word "clusters"."""
-    found = []
+def _other_kubeconfigs(directory: Path) -> Iterator[str]:
+    """Yield the text files below a directory that have the word "clusters". Linked subdirectories are skipped."""
     for parent, _, names in _walk(directory):
         for path in filter(os.path.isfile, (f"{parent}/{name}" for name in names)):
             with suppress(OSError), io.FileIO(path) as file:  # No client can read it either.
                 if b"clusters" in (start := file.read(_START_BYTES)) and b"\0" not in start:
-                    found.append(path)
-    return found
+                    yield path
 
 
-def _may_have_kubeconfigs(directory: Path, known: Sequence[Path]) -> bool:
-    """Return whether ``~/.kube`` has a known kubeconfig, or a link to a directory, which may be too large to search."""
-    linked = (os.path.islink(f"{parent}/{name}") for parent, names, _ in _walk(directory) for name in names)  # noqa: PTH114
-    return any(path.is_relative_to(directory) for path in known) or any(linked)
+def _has_kubeconfigs(directory: Path, known: Sequence[Path]) -> bool:
+    """Return whether ``~/.kube`` has one of the ``known`` kubeconfigs, or a link to a directory that seems to have one.
+
+    The files behind such a link are not hidden at their own paths, since they may be the manifests of a project.
+    """
+    if any(path.is_relative_to(directory) for path in known):
+        return True
+    subdirectories = (f"{parent}/{name}" for parent, names, _ in _walk(directory) for name in names)
+    return any(any(_other_kubeconfigs(Path(link))) for link in filter(os.path.islink, subdirectories))
 
 
 def _walk(directory: Path) -> Iterator[tuple[str, list[str], list[str]]]:
