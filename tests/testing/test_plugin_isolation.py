@@ -217,11 +217,33 @@ class TestClass:
 def test_later(apiserver, wide):
     assert user() == WIDE_USER
 
+@pytest.fixture(scope="session")
+def widest(apiserver_session):
+    with choose(apiserver_session, WIDE_WAY, "widest"):
+        config.load_kube_config()
+        yield
+
+@pytest.mark.parametrize("number", [1, 2])
+def test_a_requested_fixture_wins_over_one_that_is_left(apiserver, widest, number):
+    assert user() == "widest"
+
 def test_a_fixture_at_run_time_keeps_the_choice_of_the_test(apiserver, wide, request):
     with choose(apiserver, NARROW_WAY, "own"):
         config.load_kube_config()
         request.getfixturevalue("tmp_path_factory")
         assert user() == "own"
+"""
+ENDING_USER = """
+import pytest
+
+@pytest.fixture(scope="module")
+def account(apiserver_session):
+    with apiserver_session.redirect_clients(apiserver_session.kubeconfig_for("default")):
+        yield
+
+def test_first(account): pass
+def test_without_the_server(tmp_path): pass
+def test_last(account): pass
 """
 CACHES = """
 import subprocess
@@ -361,6 +383,15 @@ def test_each_test_has_the_identity_that_it_chose(tmp_path: Path) -> None:
 def test_the_narrowest_fixture_decides_in_any_order(choices: str, options: list[str], tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(LATE_FIXTURES)
     process = run_pytest(tmp_path, *options, CHOICES=choices)
+    assert process.returncode == 0, process.stdout
+
+
+def test_with_autostart_a_user_ends_with_its_fixture(tmp_path: Path) -> None:
+    (tmp_path / "test_a.py").write_text(ENDING_USER)
+    (tmp_path / "test_b.py").write_text(
+        "import os\nAT_FIRST = os.getenv('KUBECONFIG')\ndef test_it(): assert os.getenv('KUBECONFIG') == AT_FIRST"
+    )
+    process = run_pytest(tmp_path, "--crdkit-autostart")
     assert process.returncode == 0, process.stdout
 
 

@@ -70,7 +70,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         except pytest.fail.Exception as error:
             raise pytest.UsageError(error.msg) from None
         redirection = ExitStack()
-        redirection.enter_context(plugin_isolation.redirected(early_config, server))
+        redirection.enter_context(server.redirect_clients())
         early_config.add_cleanup(redirection.close)
 
 
@@ -269,7 +269,8 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, obje
     try:
         return (yield)
     finally:
-        request.addfinalizer(lambda: redirection.enter_context(plugin_isolation.redirected(request.config, server)))
+        redirected = plugin_isolation.redirected(request.config, server, request.fixturenames)
+        request.addfinalizer(partial(redirection.enter_context, redirected))
 
 
 @pytest.hookimpl(wrapper=True)
@@ -312,7 +313,8 @@ def pytest_runtest_makereport(
 
 def _redirect(item: pytest.Item, server: Server) -> None:
     item.stash[_SERVER] = server
-    item.stash.setdefault(_REDIRECTION, ExitStack()).enter_context(plugin_isolation.redirected(item.config, server))
+    redirected = plugin_isolation.redirected(item.config, server, getattr(item, "fixturenames", ()))
+    item.stash.setdefault(_REDIRECTION, ExitStack()).enter_context(redirected)
     _begin_trace(item, server)
 
 

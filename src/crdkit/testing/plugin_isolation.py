@@ -6,11 +6,11 @@ from __future__ import annotations
 import atexit
 import os
 import sys
-from collections.abc import Generator, Sequence
+from collections.abc import Collection, Generator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import pytest
 
@@ -23,8 +23,8 @@ _SCOPES: Final = ("session", "package", "module", "class", "function")
 _CHOICES: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", "Choice"]]()
 """What each fixture that outlasts a test has made the default of clients."""
 _ARE_CHOICES_KNOWN: Final = pytest.StashKey[bool]()
-"""Whether nothing but those has chosen a user in this test: no fixture is being set up, and its own have not begun."""
-_REDIRECTIONS: Final = pytest.StashKey[list[tuple["Server", ExitStack]]]()
+"""False while a fixture is set up, and from a test's first function fixture or its call on. Those may choose a user."""
+_REDIRECTIONS: Final = pytest.StashKey[list["_Redirection"]]()
 """The blocks of `redirected` that have not ended."""
 _UNFINISHED: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", Any]]()
 """The fixtures that are set up, each with its request."""
@@ -55,28 +55,37 @@ def _close_in(pid: int, stack: ExitStack) -> None:
 
 
 @contextmanager
-def redirected(config: pytest.Config, server: Server) -> Generator[None]:
-    """Point clients at a server during a ``with`` block, as the user that a fixture of a wider scope has chosen."""
+def redirected(config: pytest.Config, server: Server, requested: Collection[str]) -> Generator[None]:
+    """Point clients at a server during a ``with`` block, as the user that a fixture of a wider scope has chosen.
+
+    ``requested`` has the names of the test's fixtures.
+    """
     protect(config)
     with server.redirect_clients(), ExitStack() as stack:
+        redirection = _Redirection(server, requested, config.stash.setdefault(_CHOICES, {}), stack)
         redirections = config.stash.setdefault(_REDIRECTIONS, [])
-        redirections.append((server, stack))
-        stack.callback(redirections.remove, (server, stack))
-        _repeat(config, _choices(config, _SCOPES))
-        yield
+        redirections.append(redirection)
+        try:
+            redirection.repeat_choices(_SCOPES)
+            yield
+        finally:
+            redirections.remove(redirection)
 
 
-def _choices(config: pytest.Config, scopes: Sequence[str]) -> list[Choice]:
-    """Return the choices of the fixtures with some scopes, in the order of those."""
-    choices = config.stash.get(_CHOICES, {})
-    return [choice for scope in scopes for fixture, choice in choices.items() if fixture.scope == scope]
+class _Redirection(NamedTuple):
+    """A block of `redirected`. Closing its ``stack`` undoes the choices that have been repeated in it."""
 
+    server: Server
+    requested: Collection[str]
+    choices: dict[pytest.FixtureDef[Any], Choice]
+    stack: ExitStack
 
-def _repeat(config: pytest.Config, choices: Sequence[Choice]) -> None:
-    """Make some choices again until the innermost block of `redirected` ends. The last one wins."""
-    for server, stack in config.stash.get(_REDIRECTIONS, [])[-1:]:
-        for choice in choices:
-            stack.enter_context(choice.repeated(server.url, server.redirect_clients))
+    def repeat_choices(self, scopes: Sequence[str]) -> None:
+        """Make the choices of the fixtures with some scopes again. A requested one wins, and then the narrowest."""
+        fixtures = [fixture for fixture in self.choices if fixture.scope in scopes]
+        fixtures.sort(key=lambda fixture: (fixture.argname in self.requested, _SCOPES.index(fixture.scope)))
+        for fixture in fixtures:
+            self.stack.enter_context(self.choices[fixture].repeated(self.server.url, self.server.redirect_clients))
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
@@ -87,7 +96,7 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
-    """Note that a test has not chosen a user yet."""
+    """Set `_ARE_CHOICES_KNOWN` for the time in which a test's fixtures are set up."""
     item.config.stash[_ARE_CHOICES_KNOWN] = True
     try:
         return (yield)
@@ -111,12 +120,15 @@ def pytest_fixture_setup(
         return (yield)
     from crdkit.testing.redirect import Choice
 
-    # If an earlier test has set up narrower fixtures, their choices are made again after this one's. That is not done
-    # for a fixture that is requested at run time, because it would also replace a choice that the test has made.
-    narrower = _choices(request.config, _SCOPES[_SCOPES.index(fixturedef.scope) + 1 :]) if are_known else []
-    for other in reversed(narrower):
-        other.end()
     choice, choices = Choice(), stash.setdefault(_CHOICES, {})
+    # An earlier test may have set up narrower fixtures. As if it had not, their choices are undone now and made again
+    # afterwards. For a fixture that is requested at run time, that would replace the test's own choice.
+    scopes = _SCOPES[: _SCOPES.index(fixturedef.scope) + 1]
+    is_late = are_known and any(fixture.scope not in scopes for fixture in choices)
+    redirection = stash[_REDIRECTIONS][-1] if is_late and stash.get(_REDIRECTIONS, []) else None
+    if redirection:
+        redirection.stack.close()
+        redirection.repeat_choices(scopes)
     request.addfinalizer(partial(choices.pop, fixturedef, None))
     request.addfinalizer(choice.end)  # pytest ends a parametrized fixture within the next test.
     try:
@@ -125,7 +137,8 @@ def pytest_fixture_setup(
     finally:
         choices[fixturedef] = choice
         stash[_ARE_CHOICES_KNOWN] = are_known
-        _repeat(request.config, narrower)
+        if redirection:
+            redirection.repeat_choices(_SCOPES)
 
 
 @contextmanager

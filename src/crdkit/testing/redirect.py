@@ -89,7 +89,7 @@ class Choice:
             yield
 
     def end(self) -> None:
-        """End the blocks of `repeated` early. If those have redirected clients, later configurations are undone too."""
+        """End the blocks of `repeated` early. Ending a redirection also undoes what has been loaded during it."""
         while self._repetitions:
             self._repetitions[-1].close()
 
