@@ -227,6 +227,18 @@ def widest(apiserver_session):
 def test_a_requested_fixture_wins_over_one_that_is_left(apiserver, widest, number):
     assert user() == "widest"
 
+@pytest.fixture(scope="class")
+def by_name(apiserver_session):
+    with choose(apiserver_session, NARROW_WAY, "by-name"):
+        config.load_kube_config()
+        yield
+
+class TestByName:
+    @pytest.mark.parametrize("number", [1, 2])
+    def test_it(self, apiserver, widest, request, number):
+        request.getfixturevalue("by_name")
+        assert user() == "by-name"
+
 def test_a_fixture_at_run_time_keeps_the_choice_of_the_test(apiserver, wide, request):
     with choose(apiserver, NARROW_WAY, "own"):
         config.load_kube_config()

@@ -73,7 +73,7 @@ def redirected(config: pytest.Config, server: Server, requested: Collection[str]
 
 
 class _Redirection(NamedTuple):
-    """A block of `redirected`. Closing its ``stack`` undoes the choices that have been repeated in it."""
+    """A block of `redirected`. Closing its ``stack`` undoes the kubeconfigs that have been repeated in it."""
 
     server: Server
     requested: Collection[str]
@@ -83,9 +83,13 @@ class _Redirection(NamedTuple):
     def repeat_choices(self, scopes: Sequence[str]) -> None:
         """Make the choices of the fixtures with some scopes again. A requested one wins, and then the narrowest."""
         fixtures = [fixture for fixture in self.choices if fixture.scope in scopes]
-        fixtures.sort(key=lambda fixture: (fixture.argname in self.requested, _SCOPES.index(fixture.scope)))
-        for fixture in fixtures:
+        for fixture in sorted(fixtures, key=self._precedence):
             self.stack.enter_context(self.choices[fixture].repeated(self.server.url, self.server.redirect_clients))
+
+    def _precedence(self, fixture: pytest.FixtureDef[Any]) -> tuple[bool, int]:
+        # Nothing shows beforehand whether this test too will request a fixture at run time.
+        is_requested = fixture.argname in self.requested or self.choices[fixture].is_from_run_time
+        return is_requested, _SCOPES.index(fixture.scope)
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
@@ -120,9 +124,9 @@ def pytest_fixture_setup(
         return (yield)
     from crdkit.testing.redirect import Choice
 
-    choice, choices = Choice(), stash.setdefault(_CHOICES, {})
-    # An earlier test may have set up narrower fixtures. As if it had not, their choices are undone now and made again
-    # afterwards. For a fixture that is requested at run time, that would replace the test's own choice.
+    choice, choices = Choice(is_from_run_time=not are_known), stash.setdefault(_CHOICES, {})
+    # An earlier test may have set up narrower fixtures. Their kubeconfigs are taken back now, and their choices are
+    # made again afterwards. For a fixture that is requested at run time, that would replace the test's own choice.
     scopes = _SCOPES[: _SCOPES.index(fixturedef.scope) + 1]
     is_late = are_known and any(fixture.scope not in scopes for fixture in choices)
     redirection = stash[_REDIRECTIONS][-1] if is_late and stash.get(_REDIRECTIONS, []) else None
