@@ -171,6 +171,8 @@ def test_an_update_is_merged_as_kubectl_would(apiserver: Server) -> None:
     apiserver.request("POST", "/apis/apps/v1/namespaces/default/deployments?fieldManager=kubectl-create", hook)
     without_spec = obj("IngressClass", "a", "networking.k8s.io/v1")
     assert errors(without_spec, obj("Service", "a", spec={"ports": ports * 2}), options="--method=client-side") == []
+    (message,) = errors(obj("Service", "a", spec={"ports": ports * 4}), options="--method=client-side")
+    assert "$setElementOrder list, since spec.ports repeats a port" in message
     assert "field is immutable" in errors(deployment(app="other") | {"metadata": hook["metadata"]})[0]
 
 

@@ -330,7 +330,7 @@ class TargetCluster:
             with suppress(ObjectDecodeError):
                 previous = _without_empty_metadata(_decoded(resource, previous))
         merged = kubectl_apply.updated(
-            live, previous, manifest, kube, merge_lists=is_kubectl or bool(previous), skip_directives=is_kubectl
+            live, previous, manifest, kube, merge_lists=is_kubectl or bool(previous), is_kubectl=is_kubectl
         )
         is_merge_patch = is_kubectl and deployer.annotates and not resource.info.typed
         return mapping_at(kubectl_apply.with_rounded_changes(live, merged)) if is_merge_patch else merged

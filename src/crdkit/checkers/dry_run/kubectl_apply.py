@@ -5,10 +5,12 @@ See https://kubernetes.io/docs/tasks/manage-kubernetes-objects/declarative-confi
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -34,18 +36,19 @@ def updated(
     kube: KubeVersion,
     *,
     merge_lists: bool = True,
-    skip_directives: bool = False,
+    is_kubectl: bool = False,
 ) -> JsonObject:
     """Return the object that results from applying a manifest to the ``live`` one, with the latter's resourceVersion.
 
     Fields that are null, or only in the ``previous`` manifest, are removed, and those that others set are kept. Some
-    lists of built-in kinds are merged item by item, unless ``merge_lists`` is false. With ``skip_directives``, a map
-    of a built-in kind that has the key ``$patch`` changes nothing, because kubectl drops it from its patch.
+    lists of built-in kinds are merged item by item, unless ``merge_lists`` is false. With ``is_kubectl``, a map of a
+    built-in kind that has the key ``$patch`` changes nothing, because kubectl drops it from its patch, and
+    `StatusError` is raised if the server would reject the order of a list in that patch.
     """
     merge = _Merge({}, ())
     if type_name := find_type_name(manifest["apiVersion"], manifest["kind"], kube):
         keys = merge_keys(type_name, kube) if merge_lists else {}
-        merge = _Merge(keys, retain_keys(type_name, kube), skip_directives)
+        merge = _Merge(keys, retain_keys(type_name, kube), is_kubectl)
     result = merge.maps(live, previous, manifest, "")
     return result | {"metadata": {"resourceVersion": live["metadata"]["resourceVersion"]} | result["metadata"]}
 
@@ -110,7 +113,7 @@ class _Merge(NamedTuple):
 
     keys: Mapping[str, str]
     retained: Collection[str]
-    skip_directives: bool = False
+    is_kubectl: bool = False
 
     def maps(self, live: JsonObject, previous: Json, desired: JsonObject, path: str) -> JsonObject:
         previous = mapping_at(previous)
@@ -134,15 +137,17 @@ class _Merge(NamedTuple):
         return self._added(desired)
 
     def _is_skipped(self, desired: Json) -> bool:
-        return self.skip_directives and strategic_merge.is_directive(desired)
+        return self.is_kubectl and strategic_merge.is_directive(desired)
 
     def _added(self, desired: Json) -> Json:
-        return strategic_merge.strip_directives(desired) if self.skip_directives else created(desired)
+        return strategic_merge.strip_directives(desired) if self.is_kubectl else created(desired)
 
     def _lists(self, live: list[Json], previous: Json, desired: list[Json], path: str) -> Json:
         live_items = _by_merge_key(live, self.keys[path])
         previous_items = _by_merge_key(previous, self.keys[path])
         desired_items = _by_merge_key(desired, self.keys[path])
+        if self.is_kubectl and len(desired_items) < len(desired):
+            _check_order(live, desired, self.keys[path], path)
         if desired_items.keys() <= live_items.keys():  # An exact copy of an item is merged into the same one again.
             desired = list({repr(item): item for item in desired}.values())
         if len(live_items) < len(live) or len(desired_items) < len(desired):
@@ -162,10 +167,22 @@ class _Merge(NamedTuple):
         return merged
 
 
+def _check_order(live: list[Json], desired: list[Json], key: str, path: str) -> None:
+    """Raise `StatusError` if kubectl's patch for a list that repeats a merge key contradicts its ``$setElementOrder``.
+
+    The patch has the added items, and those with the same key together. The order is that of the manifest.
+    """
+    order = [_merge_key(item, key) for item in desired]
+    added = Counter(order) - Counter(_merge_key(item, key) for item in live)
+    upcoming = iter(order)
+    if key and not all(value in upcoming for value in added.elements()):
+        raise bad_request(f"the patch of kubectl doesn't match its $setElementOrder list, since {path} repeats a {key}")
+
+
 def _by_merge_key(items: Json, key: str) -> dict[str, Json]:
-    """Return the items of a list by the value of their field ``key``, or by their own value if they are scalars."""
-    by_key = {}
-    for item in items_at(items):
-        value = item.get(key) if isinstance(item, dict) else item
-        by_key[repr(value)] = item
-    return by_key
+    return {_merge_key(item, key): item for item in items_at(items)}
+
+
+def _merge_key(item: Json, key: str) -> str:
+    """Return the value of the field ``key`` of a list's item, or its own value if it is a scalar."""
+    return repr(item.get(key) if isinstance(item, dict) else item)

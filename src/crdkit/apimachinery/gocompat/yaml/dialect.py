@@ -41,9 +41,9 @@ _NOT_ENDED: Final = (
 
 _ESCAPED_SLASH: Final = re.compile(r"(?<!\\)(?>\\\\)*+\\/")
 _TAG: Final = r"![\w;/?:@&=+$.!~*()%-]*+[,\[\]][\w;/?:@&=+$.!~*()%,\[\]-]*+"
-_TAG_WITH_INDICATOR: Final = re.compile(r"!(?<![^\s\[{,]!)[\w;/?:@&=+$.!~*()%-]{0,64}+[,\[\]]")
+_TAG_WITH_INDICATOR: Final = re.compile(r"!(?<![^\s\[{,:]!)[\w;/?:@&=+$.!~*()%-]{0,64}+[,\[\]]")
 _TO_MASK: Final = re.compile(
-    rf"""(?P<before>(?:[\[{{,]|:\s|(?<!\S)[?-]\s)\s*+(?:&[\w-]++[ \t]++)?)(?P<tag>{_TAG})
+    rf"""(?P<before>(?:[\[{{,]|:\s|(?<=["']):|(?<!\S)[?-]\s)\s*+(?:&[\w-]++[ \t]++)?)(?P<tag>{_TAG})
     | \\\\                                # An escaped backslash escapes nothing.
     | \\(?=')
     | \ufeff
@@ -70,7 +70,9 @@ class Masks:
     def __init__(self, source: str) -> None:
         # A document cannot contain its own hash, and the letter makes no escape after a backslash.
         self._prefix = "z" + hashlib.sha256(source.encode()).hexdigest()[:10]
-        self._masks = {character: f"{self._prefix}{number}" for number, character in enumerate(":,[]")}
+        self._masks = {":": f"{self._prefix}0"}
+        # Without the dot, a later ! in the same tag would turn its beginning into a handle.
+        self._masks |= {character: f".{self._prefix}{number}" for number, character in enumerate(",[]", 1)}
         # Like the characters that they stand for, these cannot be part of a tag or an anchor.
         self._masks |= {"\\": f"^{self._prefix}4", "\ufeff": f"^{self._prefix}5"}
         self._in_tags = str.maketrans({character: self._masks[character] for character in ",[]"})

@@ -80,7 +80,8 @@ def resolve_tagged(scalar: str, tag: str) -> Any:
         return scalar
     value = resolve(scalar)
     actual = "!!timestamp" if tag == "!!timestamp" and is_timestamp(scalar) else _TAGS[type(value)]
-    if (actual, tag) == ("!!int", "!!float"):
+    is_uint64 = actual == "!!float" and 2**63 <= value < 2**64 and _INTEGER.fullmatch(scalar)
+    if (actual, tag) == ("!!int", "!!float") or (is_uint64 and tag == "!!int"):
         return float(value)
     if actual != tag:
         raise YamlError(f"yaml: cannot decode {actual} `{scalar}` as a {tag}")
