@@ -173,6 +173,10 @@ def test_an_update_is_merged_as_kubectl_would(apiserver: Server) -> None:
     assert errors(without_spec, obj("Service", "a", spec={"ports": ports * 2}), options="--method=client-side") == []
     (message,) = errors(obj("Service", "a", spec={"ports": ports * 4}), options="--method=client-side")
     assert "$setElementOrder list, since spec.ports repeats a port" in message
+    with_udp = [*ports, {"name": "quic", "port": 80, "protocol": "UDP"}]
+    assert errors(obj("Service", "a", spec={"ports": with_udp}), options="--method=client-side") == []
+    with_udp.insert(2, {"name": "new", "port": 81})
+    assert errors(obj("Service", "a", spec={"ports": with_udp}), options="--method=client-side") == [message]
     assert "field is immutable" in errors(deployment(app="other") | {"metadata": hook["metadata"]})[0]
 
 

@@ -5,11 +5,12 @@ See https://kubernetes.io/docs/tasks/manage-kubernetes-objects/declarative-confi
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Mapping
-from typing import NamedTuple
+from functools import partial
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
@@ -18,6 +19,9 @@ from crdkit.apimachinery.patch import merge_patch, strategic_merge
 from crdkit.apimachinery.scheme.merge_keys import merge_keys, retain_keys
 from crdkit.apimachinery.scheme.types import find_type_name
 from crdkit.apiserver.managedfields import last_applied
+
+_MAX_SHORT_LIST: Final = 12
+"""The length up to which Go sorts by insertion, so that the order of equal items can be predicted."""
 
 
 def created(manifest: Json) -> Json:
@@ -43,7 +47,7 @@ def updated(
     Fields that are null, or only in the ``previous`` manifest, are removed, and those that others set are kept. Some
     lists of built-in kinds are merged item by item, unless ``merge_lists`` is false. With ``is_kubectl``, a map of a
     built-in kind that has the key ``$patch`` changes nothing, because kubectl drops it from its patch, and
-    `StatusError` is raised if the server would reject the order of a list in that patch.
+    `StatusError` is raised for a list whose order that patch cannot express.
     """
     merge = _Merge({}, ())
     if type_name := find_type_name(manifest["apiVersion"], manifest["kind"], kube):
@@ -146,8 +150,8 @@ class _Merge(NamedTuple):
         live_items = _by_merge_key(live, self.keys[path])
         previous_items = _by_merge_key(previous, self.keys[path])
         desired_items = _by_merge_key(desired, self.keys[path])
-        if self.is_kubectl and len(desired_items) < len(desired):
-            _check_order(live, desired, self.keys[path], path)
+        if self.is_kubectl and self.keys[path] and len(desired_items) < len(desired):
+            self._check_order(live, desired, path)
         if desired_items.keys() <= live_items.keys():  # An exact copy of an item is merged into the same one again.
             desired = list({repr(item): item for item in desired}.values())
         if len(live_items) < len(live) or len(desired_items) < len(desired):
@@ -166,17 +170,28 @@ class _Merge(NamedTuple):
                 merged.append(item)
         return merged
 
+    def _keeps(self, live: Json, item: Json, path: str) -> bool:
+        """Return whether an item of a list leaves its ``live`` version as it is."""
+        if not (isinstance(live, dict) and isinstance(item, dict)):
+            return True
+        return self.maps(live, None, item, path) == live
 
-def _check_order(live: list[Json], desired: list[Json], key: str, path: str) -> None:
-    """Raise `StatusError` if kubectl's patch for a list that repeats a merge key contradicts its ``$setElementOrder``.
+    def _check_order(self, live: list[Json], desired: list[Json], path: str) -> None:
+        """Raise `StatusError` if kubectl's patch for a list that repeats a key contradicts its ``$setElementOrder``.
 
-    The patch has the added items, and those with the same key together. The order is that of the manifest.
-    """
-    order = [_merge_key(item, key) for item in desired]
-    added = Counter(order) - Counter(_merge_key(item, key) for item in live)
-    upcoming = iter(order)
-    if key and not all(value in upcoming for value in added.elements()):
-        raise bad_request(f"the patch of kubectl doesn't match its $setElementOrder list, since {path} repeats a {key}")
+        The order is that of the manifest. The patch has the added and the changed items, and those with one key
+        together. kubectl pairs the items of one key with the live ones, beginning with the last. In a long list the
+        pairs are unknown, so only added items count.
+        """
+        key = partial(_merge_key, key=self.keys[path])
+        is_short, old = max(len(live), len(desired)) <= _MAX_SHORT_LIST, grouped(live, key)
+        upcoming = map(key, desired)
+        for value, items in grouped(desired, key).items():
+            pairs = zip(reversed(old.get(value, [])), reversed(items), strict=False)
+            unchanged = sum(not is_short or self._keeps(before, item, path) for before, item in pairs)
+            if not all(value in upcoming for _ in items[unchanged:]):
+                cause = f"{path} repeats a {self.keys[path]}"
+                raise bad_request(f"the patch of kubectl doesn't match its $setElementOrder list, since {cause}")
 
 
 def _by_merge_key(items: Json, key: str) -> dict[str, Json]:
@@ -184,5 +199,5 @@ def _by_merge_key(items: Json, key: str) -> dict[str, Json]:
 
 
 def _merge_key(item: Json, key: str) -> str:
-    """Return the value of the field ``key`` of a list's item, or its own value if it is a scalar."""
+    """Return the ``repr`` of the field ``key`` of a list's item, or of the item if it is a scalar."""
     return repr(item.get(key) if isinstance(item, dict) else item)

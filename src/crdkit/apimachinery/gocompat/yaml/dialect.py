@@ -41,9 +41,10 @@ _NOT_ENDED: Final = (
 
 _ESCAPED_SLASH: Final = re.compile(r"(?<!\\)(?>\\\\)*+\\/")
 _TAG: Final = r"![\w;/?:@&=+$.!~*()%-]*+[,\[\]][\w;/?:@&=+$.!~*()%,\[\]-]*+"
+_QUOTED_KEY: Final = r"""(?:"[^"\\\ufeff\n]*+"|'[^'\\\ufeff\n]*+')[ \t]*+:"""
 _TAG_WITH_INDICATOR: Final = re.compile(r"!(?<![^\s\[{,:]!)[\w;/?:@&=+$.!~*()%-]{0,64}+[,\[\]]")
 _TO_MASK: Final = re.compile(
-    rf"""(?P<before>(?:[\[{{,]|:\s|(?<=["']):|(?<!\S)[?-]\s)\s*+(?:&[\w-]++[ \t]++)?)(?P<tag>{_TAG})
+    rf"""(?P<before>(?:[\[{{,](?:\s*+{_QUOTED_KEY})?|:\s|(?<!\S)[?-]\s)\s*+(?:&[\w-]++[ \t]++)?)(?P<tag>{_TAG})
     | \\\\                                # An escaped backslash escapes nothing.
     | \\(?=')
     | \ufeff

@@ -25,6 +25,7 @@ _FLOAT: Final = re.compile(r"[-+]?(?:\.[0-9]++|[0-9]++(?:\.[0-9]*+)?)(?:[eE][-+]
 _INTEGER: Final = re.compile(
     r"(?i)[-+]?(?:(?P<octal>0[0-7]*+)|(?P<decimal>[1-9][0-9]*+)|0b[01]++|0o[0-7]++|0x[0-9a-f]++)"
 )
+_UNSIGNED: Final = re.compile(r"[1-9][0-9]{18,19}|0x[0-9a-fA-F]{16}")
 _DIGIT_SEPARATOR: Final = re.compile(r"(?<=[0-9])_(?=[0-9])")
 is_timestamp: Final = re.compile(
     r"\d{4}-\d{1,2}-\d{1,2}(?:[Tt ]\d{1,2}:\d{1,2}:\d{1,2}(?:\.\d*)?(?:Z|[-+]\d\d:\d\d)?)?"
@@ -80,8 +81,9 @@ def resolve_tagged(scalar: str, tag: str) -> Any:
         return scalar
     value = resolve(scalar)
     actual = "!!timestamp" if tag == "!!timestamp" and is_timestamp(scalar) else _TAGS[type(value)]
-    is_uint64 = actual == "!!float" and 2**63 <= value < 2**64 and _INTEGER.fullmatch(scalar)
-    if (actual, tag) == ("!!int", "!!float") or (is_uint64 and tag == "!!int"):
+    if actual == "!!float" and _UNSIGNED.fullmatch(digits := scalar.replace("_", "")) and int(digits, 0) < 2**64:
+        actual = "!!int"  # `resolve` gives a float for what only fits a uint64.
+    if (actual, tag) == ("!!int", "!!float"):
         return float(value)
     if actual != tag:
         raise YamlError(f"yaml: cannot decode {actual} `{scalar}` as a {tag}")
