@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 _IS_PROTECTED: Final = pytest.StashKey[bool]()
 _SCOPES: Final = ("session", "package", "module", "class", "function")
 _CHOICES: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", "Choice"]]()
-"""What each fixture that outlasts a test has made the default of clients."""
+"""The kubeconfig and the configurations of each fixture that outlasts a test."""
 _ARE_CHOICES_KNOWN: Final = pytest.StashKey[bool]()
 """False while a fixture is set up, and from a test's first function fixture or its call on. Those may choose a user."""
 _REDIRECTIONS: Final = pytest.StashKey[list["_Redirection"]]()

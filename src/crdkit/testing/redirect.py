@@ -52,11 +52,11 @@ def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
 
 
 class Choice:
-    """What some code has made the default of clients: a kubeconfig, and the configurations that it has loaded."""
+    """The kubeconfig that a fixture has set for clients, and the default configurations that it has loaded."""
 
     def __init__(self, *, is_from_run_time: bool) -> None:
         self.is_from_run_time = is_from_run_time
-        """Whether the code is a fixture that was requested through ``getfixturevalue``."""
+        """Whether the fixture was requested through ``getfixturevalue``."""
         self._search_path = ""
         self._is_redirection = False
         """Whether the kubeconfig was given to `redirect_clients`, and not only put in ``KUBECONFIG``."""

@@ -51,7 +51,7 @@ class PodCheck:
         """Return the response to a manifest, with errors or warnings added if it is a workload whose pod is rejected.
 
         A rejection is only a warning if the workload has no pods at present, or if it may be due to a made-up value.
-        If the live ``old`` version has the same spec and a pod, a quota needs no room for another.
+        If the live ``old`` version has the same spec and a pod, no new pod counts against a quota.
         """
         if result.object is None or group_kind(manifest) not in workloads.CONTROLLERS:
             return result

@@ -28,7 +28,7 @@ _QUOTA: Final = GroupKind("", "ResourceQuota")
 
 
 def adds_record(release: Sequence[Step], state: ClusterState, settings: Settings) -> bool:
-    """Return whether Helm needs room for one more Secret to record a release, before it sends any of its objects."""
+    """Return whether Helm creates one more Secret to record a release, before it sends any of its objects."""
     uses_secrets = os.environ.get("HELM_DRIVER", "") in ("", "secret", "secrets")
     if not (uses_secrets and is_sent_by_helm(release[0].document, settings)):
         return False
