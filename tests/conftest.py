@@ -9,9 +9,12 @@ import signal
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from weakref import WeakSet
 
 import pytest
 from hypothesis import HealthCheck, settings
+
+from crdkit.apiserver.trace import secrets
 
 pytest.register_assert_rewrite("tests.support", "scripts")
 
@@ -94,3 +97,9 @@ def etcd() -> Iterator[Etcd]:
         Requirement.ETCD.skip()
     with running() as etcd:
         yield etcd
+
+
+@pytest.fixture(autouse=True)
+def _no_secrets_of_other_tests(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep the servers of earlier tests from hiding words in the output of a command that runs in this process."""
+    monkeypatch.setattr(secrets, "_of_servers", WeakSet())

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.apiserver.observability.trace_format import HEADER
+from crdkit.apiserver.trace.lines import HEADER
 from crdkit.testing import Server
 from crdkit.testing.traces import files, reading
 from tests.support.programs import needs_kubectl, require_user_namespaces

@@ -8,6 +8,7 @@ from typing import Final
 
 import pytest
 
+from crdkit.apiserver.trace.secrets import PLACEHOLDER
 from crdkit.testing.traces import reading
 from tests.support.pytest_process import run_pytest
 
@@ -180,7 +181,10 @@ def test_trace_has_the_failed_assertion_and_the_log_without_secrets(tmp_path: Pa
     plain, secret = reading.read(tmp_path / "trace.jsonl")
     assert plain.failure == "test_operator.py:7\nassert lines == 3\nAssertionError: assert 2 == 3"
     assert plain.logs[0].lines == ["ERROR operator: cannot fly", "KeyError: 'wind'"]
-    assert secret.failure == 'test_operator.py:15\nassert value == "another"\nAssertionError'
+    assert PLACEHOLDER.sub("*", secret.failure).splitlines()[1:3] == [
+        'assert value == "another"',
+        r"AssertionError: assert '*\n...*' == 'another'",
+    ]
     assert secret.logs[0].lines[1:] == ["", "ERROR operator: done"]
     assert "xyzzy" not in (tmp_path / "trace.jsonl").read_text()
 

@@ -242,8 +242,7 @@ class Server:
         if path := settings.options["trace_file"]:
             from crdkit.apiserver.observability.trace_file import TraceFile
 
-            description = settings.describe_section(str(Path.cwd()))
-            file = TraceFile(trace, Path(path), description, is_unredacted=settings.trace_is_unredacted)
+            file = TraceFile(trace, Path(path), settings.start_line(str(Path.cwd())), is_part=settings.trace_is_part)
             self._backend.push_async_callback(file.close)
 
     def _extension_client(self) -> ExtensionClient | None:

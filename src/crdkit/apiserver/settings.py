@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
 from crdkit.apiserver.auth.user import User
@@ -21,6 +20,7 @@ from crdkit.options.syntax import optional_path
 
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import ClusterComponents
+    from crdkit.apiserver.trace.lines import Start
 
 LOOPBACK: Final = "127.0.0.1"
 SHUTDOWN_GRACE_SECONDS: Final = 30.0
@@ -49,18 +49,20 @@ class Settings:
     """Seconds that requests may take to finish after a signal."""
     trace: Trace | None = None
     """The trace to record in. If this is None, the server creates one only if an option needs it."""
-    trace_is_unredacted: bool = False
-    """Whether another process reads the trace file, and hides the secrets in it, as ``crdkit envtest`` does."""
+    trace_is_part: bool = False
+    """Whether the trace file is a private part of a suite's trace, which ``crdkit envtest`` finishes."""
 
-    def describe_section(self, title: str) -> JsonObject:
-        """Return the fields of a section of a trace file that begins now."""
-        return {
-            "title": title,
-            "time": round(time.time(), 3),
-            "kubeVersion": self.kube.release,
-            "controllers": self.controllers,
-            "simulate": self.components is not None,
-        }
+    def start_line(self, title: str) -> Start:
+        """Return the first line of a section of a trace file that begins now."""
+        from crdkit.apiserver.trace.lines import Start  # noqa: PLC0415 (start-up time)
+
+        return Start(
+            time=round(time.time(), 3),
+            title=title,
+            kube_version=self.kube.release,
+            controllers=self.controllers,
+            simulate=self.components is not None,
+        )
 
     @property
     def shares_real_cluster(self) -> bool:

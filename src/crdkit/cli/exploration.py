@@ -7,7 +7,6 @@ import signal
 import time
 from collections.abc import Sequence
 from contextlib import closing
-from functools import partial
 from pathlib import Path
 
 import click
@@ -69,10 +68,10 @@ def explore(
     setup, jobs = _setup(given, load(given.paths, given.reading), ignore)
     inputs.warn_if_nothing_to_render(given.reading)
     evaluator = Evaluator(_exploration(setup, given), ignore, disabled)
-    announce = partial(reporting.write, err=True)
+    announce = reporting.announce
     with reporting.progress() as progress, closing(Explorer(setup, evaluator, jobs, progress, announce)) as explorer:
         explorer.make_references(deadline)
-        announce(evaluator.hide(text.describe_reference(evaluator.reference)))
+        announce(text.describe_reference(evaluator.reference))
         try:
             explorer.explore(known)
         except KeyboardInterrupt:

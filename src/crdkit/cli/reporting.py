@@ -15,6 +15,7 @@ import click
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.apiserver.trace import secrets
 from crdkit.checkers import limits
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.result import Manifests
@@ -48,7 +49,21 @@ def require_unix(feature: str) -> None:
 
 def warn(message: str) -> None:
     """Print a message that may quote untrusted text on standard error."""
-    write(escaping.terminal(message, multiline=True), err=True)
+    write(printable(message, multiline=True), err=True)
+
+
+def announce(output: str) -> None:
+    """Print output that has been escaped already on standard error. It may quote a server's objects and logs."""
+    write(_without_secrets(output), err=True)
+
+
+def printable(message: str, *, multiline: bool = False) -> str:
+    """Return a message as `escaping.terminal` does, without the secrets of this process's servers."""
+    return escaping.terminal(_without_secrets(message), multiline=multiline)
+
+
+def _without_secrets(text: str) -> str:
+    return secrets.redactor_for_process().text(text) if secrets.published() else text
 
 
 def echo(line: str) -> None:

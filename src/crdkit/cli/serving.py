@@ -20,7 +20,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.directories import ADMIN_TOKEN, CERTIFICATES, NoHomeDirectory, default_data_directory
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.trace.entries import AnyEntry, Category, Note
-from crdkit.checkers.report import escaping
+from crdkit.cli import reporting
 from crdkit.options.declarations import Options
 from crdkit.system import SYSTEM
 
@@ -28,7 +28,6 @@ if TYPE_CHECKING:
     from crdkit.apiserver.http.tls import ServingCertificate
     from crdkit.apiserver.run import Address
     from crdkit.apiserver.settings import Settings
-    from crdkit.apiserver.trace.trace import Trace
     from crdkit.console.run import Console
     from crdkit.console.watched_files import WatchedFiles
     from crdkit.simulation.components import SimulatedComponents
@@ -159,16 +158,16 @@ def with_trace(settings: Settings, report: Callable[[str], object] | None = None
 
     trace = Trace()
     if report is not None:
-        trace.listeners.append(partial(_report_if_blocked, trace, report, set()))
+        trace.listeners.append(partial(_report_if_blocked, report, set()))
     return replace(settings, trace=trace)
 
 
-def _report_if_blocked(trace: Trace, report: Callable[[str], object], reported: set[str], entry: AnyEntry) -> None:
+def _report_if_blocked(report: Callable[[str], object], reported: set[str], entry: AnyEntry) -> None:
     if not isinstance(entry, Note) or entry.category is not Category.BLOCKED:
         return
     if entry.message not in reported and len(reported) < _MAX_REPORTED:
         reported.add(entry.message)
-        report(escaping.terminal(trace.secrets.hide(f"warning: {entry.subject}: {entry.message}")))
+        report(reporting.printable(f"warning: {entry.subject}: {entry.message}"))
 
 
 def simulation_of(settings: Settings) -> Simulation | None:

@@ -7,13 +7,13 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.observability.trace_format import change_line
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.request import Query
-from crdkit.apiserver.trace import entries
+from crdkit.apiserver.trace.lines import ChangeLine, Line
 from crdkit.apiserver.trace.trace import Trace
 from crdkit.console.paging import page_of
 from crdkit.testing.traces.facts import action_of, writer_of
-from crdkit.testing.traces.reading import ChangeLine, Line
 
 PAGE_SIZE: Final = 10
 
@@ -49,21 +49,6 @@ async def live_changes(trace: Trace, info: ResourceInfo, namespace: str, query: 
         name = query.first("name")
         key = info.key(namespace, name) if name else None
         selected = [change for change in reversed(changes) if key in (None, change.event.key)]
-        return json.encode(page_of(selected, query, PAGE_SIZE, lambda change: describe_change(_as_line(change))))
+        return json.encode(page_of(selected, query, PAGE_SIZE, lambda change: describe_change(change_line(change))))
 
     return await run_in_thread(encode)
-
-
-def _as_line(change: entries.ChangeEntry) -> ChangeLine:
-    """Convert a change as writing and reading a trace file would, but keep the values of Secrets."""
-    event = change.event
-    line = ChangeLine(
-        time=change.time,
-        revision=event.revision,
-        reason=change.reason,
-        **(change.subject._asdict() if change.subject else {}),
-        **(change.writer._asdict() if change.writer else {}),
-    )
-    line.object_json = event.value
-    line.previous_json = event.previous.value if event.previous else b""
-    return line

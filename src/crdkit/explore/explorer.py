@@ -253,7 +253,7 @@ class Explorer:
                 result.accept(self._accepted.accepts)
         self._start_timeout_references(self._steps_to_wait_for())
         for notice in text.notices(self._results, self._announced):
-            self._announce(self._evaluator.hide(notice))
+            self._announce(notice)
 
     def _start_timeout_references(self, steps: set[int]) -> None:
         for step in sorted(steps - self._timeout_references):

@@ -20,12 +20,14 @@ import psutil
 
 from crdkit.explore.runs import worker
 from crdkit.explore.runs.setup import Setup
-from crdkit.explore.runs.worker import Job, JobEnded, Message
+from crdkit.explore.runs.worker import Inbox, Job, JobEnded, Message
 from crdkit.explore.transcripts.histories import History
 from crdkit.simulation.supervision.restartable import kill_processes
 
 _PRELOADED: Final = ["crdkit.explore.runs.worker", "crdkit.simulation.components", "crdkit.testing.simulation"]
 """The modules that the fork server imports once, so that each new worker need not import them again."""
+_INBOX: Final = Inbox()
+"""It outlasts the pool, since the report is made afterwards."""
 _STOP_SECONDS: Final = 8.0
 """How long the workers get to stop their clusters and operators. A worker that takes longer is killed."""
 
@@ -87,7 +89,7 @@ class Pool:
         ready = wait([process.connection for process in self.busy], timeout)
         for process in [process for process in self.busy if process.connection in ready]:
             try:
-                message = process.connection.recv()
+                message = _INBOX.receive(process.connection)
             except (EOFError, ConnectionError):
                 self._workers.remove(process)
                 process.process.join()

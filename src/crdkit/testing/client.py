@@ -13,12 +13,11 @@ from urllib.parse import urlencode
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import failure
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, SECRET
+from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.apiserver.endpoints.messages import JSON
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.apiserver.trace.entries import Subject, Wait
-from crdkit.apiserver.trace.secrets import Redactor, with_hidden_strings
 from crdkit.checkers.public import Document, kubectl_apply
 from crdkit.testing import kinds, manifests, waiting
 from crdkit.testing.backend import Backend, CallBack, Response
@@ -214,7 +213,6 @@ class Client:
                     return obj
             if obj is None:
                 self.request("GET", path)  # The trace then has the 404.
-            reason = self._redactor().text(str(reason))
             raise WaitTimeout(f"timed out waiting for {kind} {name}: {reason}\n{self._describe(obj, name)}")
 
     def wait_for_deletion(
@@ -292,12 +290,9 @@ class Client:
         if response.code >= 300:
             is_status = isinstance(response.body, dict)
             status = response.body if is_status else failure(response.code, "", response.body.strip())
-            raise Rejected(status, with_hidden_strings(status, self._redactor().text))
+            raise Rejected(status)
         body: JsonObject = response.body
         return body
-
-    def _redactor(self) -> Redactor:
-        return self._backend.call(self._backend.trace.secrets.redactor)
 
     def _describe(self, obj: JsonObject | None, name: str) -> str:
         """Format the object that a test waited for, and related Events, for the message of a `WaitTimeout`.
@@ -312,10 +307,7 @@ class Client:
             if f"{event['involvedObject'].get('name')}-".startswith(f"{name}-")
             or event["involvedObject"].get("uid") in owners
         ]
-        redactor = self._redactor()
-        if obj and (obj["apiVersion"], obj["kind"]) == (SECRET.api_version, SECRET.kind):
-            redactor.secret(obj)
-        return waiting.describe(with_hidden_strings(obj, redactor.text), with_hidden_strings(events, redactor.text))
+        return waiting.describe(obj, events)
 
     def _apply(self, obj: JsonObject, namespace: str, query: str) -> JsonObject:
         backend, name = self._backend, obj["metadata"].get("name")

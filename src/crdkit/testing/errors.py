@@ -20,15 +20,14 @@ class Cause(NamedTuple):
 
 
 class Rejected(AssertionError):
-    """Raised when the test server rejects a request. ``str()`` gives the server's message, without secrets.
+    """Raised when the test server rejects a request. ``str()`` gives the server's message.
 
     ``code`` is the HTTP status, such as 422, and ``reason`` its name, such as ``Invalid``. ``causes`` has a `Cause`
-    for each field error. ``status`` is the whole Status object. These are as the server sent them, so a test
-    that a message has no secret must look at ``status["message"]``. ``redacted`` is the Status to print.
+    for each field error. ``status`` is the whole Status object.
     """
 
-    def __init__(self, status: JsonObject, redacted: JsonObject | None = None) -> None:
-        super().__init__(redacted or status)
+    def __init__(self, status: JsonObject) -> None:
+        super().__init__(status)
         self.status = status
         self.code: int = status["code"]
         self.reason: str = status.get("reason", "")

@@ -13,7 +13,6 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.storage.types import Event, EventKind
 from crdkit.apiserver.test_hooks.faults import Fault
 from crdkit.apiserver.trace.entries import AnyEntry, ChangeEntry, Origin, RequestEntry
-from crdkit.apiserver.trace.secrets import Redactor
 from crdkit.apiserver.trace.trace import INTERNAL, OBJECTS
 from crdkit.simulation.kubelet.script import LogEntry
 from crdkit.simulation.supervision.restartable import Restartable
@@ -98,10 +97,6 @@ class Monitor:
         """
         section = LiveSection(self._backend.server, self._backend.settings, self._simulation, "")
         return lambda log: self._backend.run(section.capture(has_failed=True, own_log=log, own_name="operator")).lines
-
-    def redactor(self) -> Redactor:
-        """Return what hides the values of Secrets in the server's trace."""
-        return self._backend.call(self._backend.trace.secrets.redactor)
 
     @property
     def revision(self) -> int:

@@ -5,6 +5,7 @@ from __future__ import annotations
 # ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
 import logging
 import os
+import sys
 import time
 import warnings
 from collections.abc import Generator
@@ -222,12 +223,13 @@ def _warn_of_omissions(server: Server, item: pytest.Item) -> None:
 def _warn_of_setup(server: Server) -> None:
     """Warn about the rules that all tests share and none has used, and about programs that started badly."""
     from crdkit.testing.errors import SimulationWarning
+    from crdkit.testing.plugin_output import printable
     from crdkit.testing.server import backend_of
 
     backend = backend_of(server)
     assert backend.simulation is not None
     for line in backend.call(backend.simulation.setup_problems):
-        warnings.warn(line, SimulationWarning, stacklevel=1)
+        warnings.warn(printable(line), SimulationWarning, stacklevel=1)
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
@@ -289,6 +291,12 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Add what the server saw to the report of a failed test, and the caveats about a pass to that of another."""
     report = yield
+    if (
+        report.longrepr and not report.skipped and "crdkit.testing.server" in sys.modules
+    ):  # Also for a test's own server.
+        from crdkit.testing import plugin_output
+
+        plugin_output.finish(report)
     if (trace := item.stash.get(_TRACE, None)) is None:
         return report
     if report.failed:
@@ -398,16 +406,17 @@ def _session_server(config: pytest.Config) -> Server:
 
 
 def _install(server: Server, paths: list[Path]) -> str:
-    """Apply the manifests that every test starts with. Return a message if their programs cannot become ready."""
+    """Apply the manifests that every test starts with. Return a message if that fails."""
     from crdkit.testing.errors import NotReady, Rejected
+    from crdkit.testing.plugin_output import printable
 
     if paths:
         try:
             server.apply(paths)
             server.checkpoint()
         except NotReady as error:
-            return f"the programs in crdkit_crds cannot become ready:\n{error}\n{_OPTION_NAMES}"
-        except Rejected as error:
-            error.add_note(server.summary())  # No test has this server yet, so no report would show it.
-            raise
+            return printable(f"the programs in crdkit_crds cannot become ready:\n{error}\n{_OPTION_NAMES}")
+        except Rejected as error:  # No test has this server yet, so no report would show its summary.
+            lines = [f"a manifest in crdkit_crds was rejected: {error}", *getattr(error, "__notes__", ())]
+            return printable("\n".join([*lines, server.summary()]))
     return ""

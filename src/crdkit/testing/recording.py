@@ -9,10 +9,10 @@ from collections.abc import Sequence
 from typing import Any, Final, Unpack
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.apiserver.test_hooks.matching import decode_body, target_of
+from crdkit.apiserver.observability.request_tracer import decode_body
+from crdkit.apiserver.test_hooks.matching import target_of
 from crdkit.apiserver.test_hooks.roles import minimal_roles
 from crdkit.apiserver.trace.entries import Category, RequestEntry, Subject, Wait
-from crdkit.apiserver.trace.secrets import Redactor
 from crdkit.testing import waiting
 from crdkit.testing.client import Client, Match
 from crdkit.testing.errors import WaitTimeout
@@ -50,7 +50,6 @@ class RecordedRequest:
     changed: bool
     """Whether the request created, modified or deleted an object."""
     _recorded: RequestEntry
-    _redacted_message: str
 
     @property
     def name(self) -> str:
@@ -63,10 +62,10 @@ class RecordedRequest:
         return decode_body(self._recorded.body, self._recorded.content_type, self._recorded.kube)
 
     def __repr__(self) -> str:
-        return f"{self._recorded!r}: {self._redacted_message}" if self.message else repr(self._recorded)
+        return f"{self._recorded!r}: {self.message}" if self.message else repr(self._recorded)
 
 
-def _public(request: RequestEntry, redactor: Redactor) -> RecordedRequest:
+def _public(request: RequestEntry) -> RecordedRequest:
     """Return the public form of the server's record of a request."""
     info = request.info
     return RecordedRequest(
@@ -78,11 +77,10 @@ def _public(request: RequestEntry, redactor: Redactor) -> RecordedRequest:
         namespace=info.namespace,
         user=request.user,
         code=request.code,
-        message=request.short_message(hide=lambda text: text),
+        message=request.short_message,
         fault=request.fault,
         changed=request.changed,
         _recorded=request,
-        _redacted_message=request.short_message(redactor.text),
     )
 
 
@@ -96,9 +94,7 @@ class RecordingClient(Client):
         built-in controllers and calls of this server's own methods are left out. Raises `RuntimeError` if the
         recording has outgrown 32 MiB.
         """
-        requests = self._recorded(match)
-        redactor = self._redactor()
-        return [_public(request, redactor) for request in requests]
+        return [_public(request) for request in self._recorded(match)]
 
     def _recorded(self, match: Match) -> list[RequestEntry]:
         return self._matcher(match).select(self._backend.call(self._backend.trace.requests))
@@ -152,8 +148,7 @@ class RecordingClient(Client):
             elif time.monotonic() - last_write >= quiet:
                 return
         self._record(Wait(_most_written(writes), "for clients to stop writing", start, has_failed=True))
-        redactor = self._redactor()
-        frequent = Counter(repr(_public(write, redactor)) for write in writes).most_common(_SHOWN_WRITES)
+        frequent = Counter(repr(_public(write)) for write in writes).most_common(_SHOWN_WRITES)
         lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
         raise WaitTimeout("\n  ".join([f"clients kept writing, without a pause of {quiet:g}s", *lines]))
 

@@ -16,6 +16,7 @@ from typing import Any, Final, TypeVar
 import pytest
 from typing_extensions import override
 
+from crdkit.apiserver.observability.trace_export import Exporter
 from crdkit.testing.backend import Backend
 from crdkit.testing.traces import files, summary
 from crdkit.testing.traces.live import Capture, Failure, LiveSection, Pieces
@@ -42,7 +43,7 @@ class LogRecorder(logging.Handler):
             text = self.format(record)
         except Exception:  # noqa: BLE001 (pytest's own handler reports it)
             text = f"{record.levelname} {record.name}: (a message that cannot be formatted)"
-        if len(text) > _MAX_RECORD_LENGTH:  # In a part of the text, a secret could not be recognized.
+        if len(text) > _MAX_RECORD_LENGTH:  # In a part of the text, a token could not be recognized.
             text = f"{record.levelname} {record.name}: (a message of {len(text):,} characters)"
         self._pieces.append((time(), text.encode(errors="replace") + b"\n"))
 
@@ -115,7 +116,7 @@ class TestTrace:
             return [files.failure(self._path, error)]
         directory = self._log_directory()
         logs = files.save_logs(directory, capture.logs) or files.log_location(directory, capture.logs)
-        return [*logs, files.location(self._path, self._title)]
+        return [*logs, files.location(self._path, Exporter(self._backend.trace).text(self._title))]
 
     def _log_directory(self) -> Path | None:
         readable = re.sub(r"[^\w.-]+", "-", self._title, flags=re.ASCII)[-_MAX_NAME_LENGTH:]
@@ -134,4 +135,4 @@ def _failure(excinfo: pytest.ExceptionInfo[BaseException], test_file: Path) -> F
         statement = str(entry.statement.deindent())
     # The further lines of a WaitTimeout have the whole object, which the trace has anyway.
     message = excinfo.exconly().partition("\nLast state:")[0]
-    return Failure(place, statement, excinfo.typename, message)
+    return Failure(place, statement, message)

@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Iterator
+from base64 import b64decode
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, Final, TypeAlias
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import mapping_at
+from crdkit.apimachinery.scheme.kinds import SECRET
 
 Condition: TypeAlias = Callable[[JsonObject], Any] | str
 POLL_SECONDS: Final = 0.02
+_MAX_EVENTS: Final = 15
 
 
 def attempts(timeout: float) -> Iterator[None]:
@@ -57,15 +62,37 @@ def _has_status_condition(obj: JsonObject, condition: str) -> bool:
 
 
 def describe(obj: JsonObject | None, events: Iterable[JsonObject]) -> str:
-    """Format an object and its Events for the error message of a wait that timed out. managedFields is left out."""
+    """Format an object and its last Events for the error message of a wait that timed out."""
     lines = []
     if obj is not None:
-        metadata = {name: value for name, value in obj["metadata"].items() if name != "managedFields"}
-        lines += [
-            "Last state:",
-            *(f"  {line}" for line in yaml.encode({**obj, "metadata": metadata}).decode().splitlines()),
-        ]
+        lines += ["Last state:", *(f"  {line}" for line in yaml.encode(_abridged(obj)).decode().splitlines())]
     ordered = sorted(events, key=lambda event: int(event["metadata"]["resourceVersion"]))
-    lines.append("Events:" if ordered else "Events: none")
-    lines += [f"  {event.get('type', '')} {event.get('reason', '')}: {event.get('message', '')}" for event in ordered]
+    shown = _last_of_each_reason(ordered)
+    if len(shown) < len(ordered):
+        lines.append(f"Events ({len(shown)} of {len(ordered):,}):")
+    else:
+        lines.append("Events:" if ordered else "Events: none")
+    lines += [f"  {event.get('type', '')} {event.get('reason', '')}: {event.get('message', '')}" for event in shown]
     return "\n".join(lines)
+
+
+def _abridged(obj: JsonObject) -> JsonObject:
+    """Return an object without managedFields. As in ``kubectl describe``, a Secret has only the sizes of its values."""
+    metadata = {name: value for name, value in obj["metadata"].items() if name != "managedFields"}
+    if (obj["apiVersion"], obj["kind"]) != (SECRET.api_version, SECRET.kind):
+        return {**obj, "metadata": metadata}
+    if annotations := metadata.get("annotations"):  # kubectl and other tools copy the values there.
+        metadata["annotations"] = {name: f"{len(value)} characters" for name, value in annotations.items()}
+    sizes = {name: f"{len(b64decode(value or ''))} bytes" for name, value in mapping_at(obj, "data").items()}
+    return {**obj, "metadata": metadata, "data": sizes}
+
+
+def _last_of_each_reason(events: Sequence[JsonObject]) -> list[JsonObject]:
+    """Return at most `_MAX_EVENTS` of some Events, in order. The reasons take turns, and Normal ones come last."""
+    turns: Counter[tuple[str, str]] = Counter()
+    ranks = []
+    for position, event in reversed(list(enumerate(events))):
+        sort = event.get("type", ""), event.get("reason", "")
+        turns[sort] += 1
+        ranks.append((turns[sort], sort[0] == "Normal", -position))
+    return [events[position] for position in sorted(-rank[2] for rank in sorted(ranks)[:_MAX_EVENTS])]

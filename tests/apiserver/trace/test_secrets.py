@@ -23,29 +23,34 @@ def known(*values: str | bytes) -> SecretValues:
 
 def test_values_are_found_however_many_came_after_them() -> None:
     values = [f"value-{number}-x" for number in range(700)]
-    assert "value" not in known(*values).hide(" ".join(values))
+    assert "value" not in known(*values).redactor().text(" ".join(values))
 
 
 @pytest.mark.parametrize("values", [("abcdef", "abcdefgh12"), ("abcdefgh", "cdefghij"), ("пароль-секрет",)])
 def test_overlapping_and_foreign_values(values: tuple[str, ...]) -> None:
     for value in values:
         for text in (value, json.dumps(value)[1:-1]):
-            assert known(*values).hide(f"<{text}>").startswith("<(hidden ")
-            assert known(*values).hide(f"<{text}>").endswith(")>")
+            assert known(*values).redactor().text(f"<{text}>").startswith("<(hidden ")
+            assert known(*values).redactor().text(f"<{text}>").endswith(")>")
 
 
 def test_common_word_stays_visible_but_not_a_value_that_contains_it() -> None:
-    assert known("Password", "Password1").hide("Password: Password1").startswith("Password: (hidden ")
+    assert known("Password", "Password1").redactor().text("Password: Password1").startswith("Password: (hidden ")
 
 
 def test_binary_value_is_found_in_base64() -> None:
-    assert known(bytes(range(128, 160))).hide(base64.b64encode(bytes(range(128, 160))).decode()).startswith("(hidden ")
+    assert (
+        known(bytes(range(128, 160)))
+        .redactor()
+        .text(base64.b64encode(bytes(range(128, 160))).decode())
+        .startswith("(hidden ")
+    )
 
 
 def test_oldest_values_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(secrets, "MAX_BYTES", 50_000)
     values = known(*(f"value-{number}-x" for number in range(100)))
-    assert values.hide("value-0-x value-99-x").startswith("value-0-x (hidden ")
+    assert values.redactor().text("value-0-x value-99-x").startswith("value-0-x (hidden ")
 
 
 @pytest.mark.parametrize(
@@ -64,7 +69,7 @@ def test_oldest_values_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
     ],
 )
 def test_the_default_forms_of_a_value_are_hidden(form: str) -> None:
-    assert PLACEHOLDER.fullmatch(known("""ro's"e&tulip 9ü\n""").hide(form))
+    assert PLACEHOLDER.fullmatch(known("""ro's"e&tulip 9ü\n""").redactor().text(form))
 
 
 @pytest.mark.parametrize("style", [None, "'", '"'])
@@ -73,7 +78,7 @@ def test_a_value_is_hidden_where_yaml_has_folded_it(start: str, style: str | Non
     value = f"{start} {'option=default ' * 12}password=tulip9"
     folded = yaml.safe_dump({"value": value}, default_style=style)
     assert folded.count("\n") > 2
-    assert "tulip9" not in known(value).hide(folded) + known(value).hide(json.dumps(folded))
+    assert "tulip9" not in known(value).redactor().text(folded) + known(value).redactor().text(json.dumps(folded))
 
 
 @pytest.mark.parametrize("separator", [" ", "\n", "\n\n", "\n\t"])
@@ -81,66 +86,72 @@ def test_a_value_is_hidden_where_pprint_has_split_it(separator: str) -> None:
     value = f"host=db{separator}{'option=default ' * 12}password=tulip9"
     printed = pprint.pformat({"value": value})  # The models of the Kubernetes client print themselves like this.
     assert printed.count("\n") > 2
-    assert "tulip9" not in known(value).hide(printed) + known(value).hide(json.dumps(printed))
+    assert "tulip9" not in known(value).redactor().text(printed) + known(value).redactor().text(json.dumps(printed))
 
 
 @pytest.mark.parametrize("form", [r"o\'a;b:c,d@e", "o%27a%3Bb:c%2Cd@e", "o%27a;b:c,d@e"])
 def test_a_value_is_hidden_in_a_longer_python_string_and_in_the_path_of_a_url(form: str) -> None:
-    assert PLACEHOLDER.fullmatch(known("o'a;b:c,d@e").hide(form))
+    assert PLACEHOLDER.fullmatch(known("o'a;b:c,d@e").redactor().text(form))
 
 
 def test_a_value_whose_last_line_ends_in_a_quote_is_hidden() -> None:
     value = 'password=tulip9\nuser="app"\n'
-    assert "tulip9" not in known(value).hide(json.dumps(value))
+    assert "tulip9" not in known(value).redactor().text(json.dumps(value))
 
 
 def test_a_large_value_with_a_space_after_a_backslash_is_hidden() -> None:
     value = "path=a\\ b password=tulip9 " + "x" * 40_000
-    assert PLACEHOLDER.fullmatch(known(value).hide(value))
+    assert PLACEHOLDER.fullmatch(known(value).redactor().text(value))
 
 
 def test_an_ordinary_word_is_hidden_only_where_it_stands_alone() -> None:
     text = "postgres-0 of my-postgres and postgresql: db://postgres:postgres@host"
     expected = "postgres-0 of my-postgres and postgresql: db://*:*@host"
-    assert PLACEHOLDER.sub("*", known("postgres").hide(text)) == expected
+    assert PLACEHOLDER.sub("*", known("postgres").redactor().text(text)) == expected
 
 
 def test_an_ordinary_word_that_names_an_object_is_public() -> None:
     values = known("staging", "hunter-22")
     values.add_name("staging")
     values.add_name("hunter-22")
-    assert PLACEHOLDER.sub("*", values.hide("staging hunter-22")) == "staging *"
+    assert PLACEHOLDER.sub("*", values.redactor().text("staging hunter-22")) == "staging *"
 
 
 def test_the_values_of_an_invalid_secret_count_as_they_are_written() -> None:
     values = SecretValues(has_digests=False)
     values.add_secret({"data": {"a": "not base64!", "b": 12345678}, "stringData": {"c": 87654321}})
-    assert values.hide("not base64! 12345678 87654321") == "(hidden) (hidden) (hidden)"
+    assert values.redactor().text("not base64! 12345678 87654321") == "(hidden) (hidden) (hidden)"
 
 
 @pytest.mark.parametrize("line_break", ["\n", "\n\t", "\n    ", "\\n", "\\\\n\\\\t"])
 def test_a_value_with_several_lines_is_hidden_however_it_is_indented(line_break: str) -> None:
     lines = ["[client]", "user=app", "password=tulip9", *["# a long file"] * 500]
-    assert PLACEHOLDER.sub("*", known("\n".join(lines)).hide(f"<{line_break.join(lines)}>")) == "<*>"
+    assert PLACEHOLDER.sub("*", known("\n".join(lines)).redactor().text(f"<{line_break.join(lines)}>")) == "<*>"
 
 
 def test_the_object_in_the_error_for_a_patch_of_a_secret_is_hidden() -> None:
     quoted = {
         kind: json.dumps(json.dumps({"data": {"a": "b"}, "kind": kind}, separators=",:")) for kind in ("Secret", "A")
     }
-    assert known().hide(f"patch: Invalid value: {quoted['Secret']}: why") == "patch: Invalid value: (hidden): why"
-    assert known().hide(f"patch: Invalid value: {quoted['A']}: why") == f"patch: Invalid value: {quoted['A']}: why"
+    assert (
+        SecretValues(has_digests=False).redactor().text(f"patch: Invalid value: {quoted['Secret']}: why")
+        == "patch: Invalid value: (hidden): why"
+    )
+    assert (
+        known().redactor().text(f"patch: Invalid value: {quoted['A']}: why")
+        == f"patch: Invalid value: {quoted['A']}: why"
+    )
 
 
 def test_a_key_without_its_end_does_not_hide_the_rest_of_a_log() -> None:
     log = "-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBgkqhkiG9w0BAQEFAASC\npanic: no key"
-    assert PLACEHOLDER.sub("*", known().hide(log)) == "*\npanic: no key"
+    assert PLACEHOLDER.sub("*", known().redactor().text(log)) == "*\npanic: no key"
 
 
 def test_a_value_that_matches_everywhere_hides_no_other_from_the_search() -> None:
-    assert "tulip9" not in known("xxxxxxxx", "rose-tulip9").hide("x" * 100_000 + " rose-tulip9")
+    assert "tulip9" not in known("xxxxxxxx", "rose-tulip9").redactor().text("x" * 100_000 + " rose-tulip9")
 
 
 def test_a_file_whose_lines_begin_with_a_quote_is_hidden_in_json() -> None:
     value = json.dumps({"password": "tulip9"}, indent=2)
-    assert PLACEHOLDER.sub("*", known(value).hide(json.dumps(json.dumps(value)))) == r'"\"*\""'
+    assert PLACEHOLDER.sub("*", known(value).redactor().text(json.dumps(json.dumps(value)))) == r'"\"*\""'

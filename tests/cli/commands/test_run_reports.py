@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from crdkit.apiserver.trace.lines import ChangeLine
 from crdkit.testing.traces import files, reading
 from scripts.support.waiting import wait_until
 from tests.support.programs import require_user_namespaces
@@ -116,7 +117,7 @@ def test_killed_server_leaves_a_usable_trace() -> None:
     (section,) = reading.read(trace)
     assert not section.is_complete
     assert not files.log_directory(trace).exists()
-    assert [change.user for change in section.of_type(reading.ChangeLine) if change.kind == "Secret"] == ["admin"]
+    assert [change.user for change in section.of_type(ChangeLine) if change.kind == "Secret"] == ["admin"]
     assert "aHVudGVyMi14eXp6eQ" not in trace.read_text()
     assert trace.stat().st_mode & 0o777 == 0o600
 

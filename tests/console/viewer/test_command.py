@@ -6,7 +6,7 @@ import sys
 import psutil
 import pytest
 
-from crdkit.apiserver.observability.trace_format import HEADER
+from crdkit.apiserver.trace.lines import HEADER
 from scripts.support.waiting import TIMEOUT
 from tests.support.console.traces import END, SECTION, request, wait, write_trace
 from tests.support.console.ui_process import bearer, viewer_process
@@ -95,7 +95,10 @@ def run_ui(directory, *arguments: str) -> subprocess.CompletedProcess[str]:
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        (HEADER + b'{"type":"section"}\n\x1b[2J\n', "a.jsonl: line 3 is damaged: it is not JSON"),
+        (
+            HEADER + b'{"type":"section"}\n\x1b[2J\n',
+            "a.jsonl: line 3 is damaged: JSON is malformed: invalid character (byte 0)",
+        ),
         (HEADER.replace(b"1", b"2"), "a.jsonl: this version of crdkit reads only traces of version 1"),
         (HEADER, "a.jsonl: the trace is empty"),
         (b'{"level":"info"}\n', "a.jsonl is not a trace of crdkit"),

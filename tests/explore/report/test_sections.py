@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.apiserver.registry.request import Query
+from crdkit.apiserver.trace.lines import ChangeLine
 from crdkit.console.viewer.viewer import SectionPages, section_of_test
 from crdkit.testing.traces import reading
 from tests.support.explore.kites import KITE_OPERATOR, LAMP_OPERATOR, LINES, run_explore, write_files
@@ -37,7 +38,7 @@ def test_the_viewer_opens_a_finding_at_its_object_with_the_log_of_the_operator(t
     summary = SectionPages(section).summary(Query(""))
     assert summary["awaited"]["title"] == "ConfigMap default/a"
     assert summary["failure"].startswith("After an edit of spec.lines, ConfigMap default/a differs")
-    edits = [line for line in section.lines if isinstance(line, reading.ChangeLine) and line.kind == "Kite"]
+    edits = [line for line in section.lines if isinstance(line, ChangeLine) and line.kind == "Kite"]
     (wait,) = section.waits
     assert any(wait.time - wait.seconds <= line.time <= wait.time for line in edits)
 
@@ -48,7 +49,7 @@ def test_neither_the_report_nor_the_trace_has_the_value_of_a_secret(tmp_path: Pa
     arguments = ["lamps.yaml", "secret.yaml", "--only=edits:Secret/license", "--", *LAMP_OPERATOR, "reads-once", "logs"]
     output, path = explore(tmp_path, *arguments)
     assert "Secret default/desk-key: data.key: a hidden value, but another hidden value in a fresh install" in output
-    assert "ERROR the key is (hidden " in output
+    assert "ERROR the key is (hidden)" in output
     trace = path.read_text()
     assert "ERROR the key is (hidden " in trace
     assert not re.search("canary-v|Y2FuYXJ5LX", output + trace)

@@ -14,6 +14,7 @@ from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.output import describe_line, logged_errors
 from crdkit.explore.transcripts.transcript import Line, Phase
 from crdkit.testing.monitor import MonitoredServer
+from crdkit.testing.server import backend_of
 
 pytestmark = pytest.mark.slow
 
@@ -30,6 +31,7 @@ def server() -> Iterator[MonitoredServer]:
 def recorded(server: MonitoredServer, output: str) -> list[Line]:
     """Return the lines that a step has if the operator prints some output, and a Secret has the `VALUES`."""
     monitor = server.monitor()
+    backend_of(server).trace.secrets.publish()
     journal = Journal(server, monitor, Ignore())
     server.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "stringData": VALUES})
     journal.update()
@@ -42,12 +44,12 @@ def recorded(server: MonitoredServer, output: str) -> list[Line]:
 
 def test_an_error_is_recognized_by_a_word_that_a_secret_has(server: MonitoredServer) -> None:
     ((line,),) = logged_errors(recorded(server, "CRITICAL no wind\n")).values()
-    assert describe_line(line).startswith("(hidden ")
+    assert describe_line(line).startswith("(hidden)")
 
 
 def test_an_exception_shows_no_line_of_a_secret(server: MonitoredServer) -> None:
     lines = recorded(server, f"{TRACEBACK}ValueError: {VALUES['settings']}\n")
-    assert "ValueError: (hidden " in describe_line(lines[0])
+    assert "ValueError: (hidden)" in describe_line(lines[0])
     assert "canary" not in "".join(map(describe_line, lines))
 
 

@@ -165,11 +165,11 @@ def test_a_handler_may_fail_in_one_of_three_references(failures: int, is_broken:
 
 @pytest.mark.parametrize(("value", "pattern"), [("wonder", "create_*' failed"), ("failed", "create_wonder' *")])
 def test_a_handler_is_recognized_whatever_a_secret_has(value: str, pattern: str) -> None:
-    failed = step([kite()], output=[Line(1, "Handler 'create_wonder' failed permanently: no")])
+    line = Line(1, "Handler 'create_wonder' failed permanently: no")
+    failed = step([kite()], output=[line._replace(quoted=Line(1, line.text.replace(value, "(hidden)")))])
     run = transcript(ReferenceRun(0), failed)
-    run.secrets = frozenset([value])
     (problem,) = soundness.problems_of(run, failed, Ignore([]))
-    assert f"""--ignore "Log: *Handler '{pattern} permanently*".""" in problem.description
+    assert f"""--ignore "Log: *Handler '{pattern} permanently: no*".""" in problem.description
 
 
 def test_a_pod_that_waits_for_a_claim_needs_no_nodes() -> None:

@@ -7,7 +7,7 @@ import shutil
 from collections.abc import Iterable
 from pathlib import Path
 
-from crdkit.apiserver.observability.trace_format import HEADER
+from crdkit.apiserver.trace.lines import HEADER
 from crdkit.testing.traces import reading
 from crdkit.testing.traces.index import WRITE_VERBS
 from tests.support.console.ui_process import DEMO

@@ -13,6 +13,7 @@ import pytest
 
 from crdkit.apiserver.observability import trace_file
 from crdkit.apiserver.trace.entries import Category, Note
+from crdkit.apiserver.trace.lines import Request, Start
 from crdkit.apiserver.trace.trace import Trace
 from crdkit.testing.envtest import parts
 from crdkit.testing.traces import reading
@@ -70,7 +71,7 @@ def test_failed_suite_gets_one_summary_and_one_trace(tmp_path: Path) -> None:
     assert "aHVudGVyMi14eXp6eQ" not in path.read_text()
     sections = reading.read(path)
     assert [section.is_complete for section in sections] == [True, False]
-    assert sections[0].of_type(reading.Request)[-1].impersonator == "tester"
+    assert sections[0].of_type(Request)[-1].impersonator == "tester"
 
 
 @pytest.mark.slow
@@ -87,11 +88,11 @@ def test_passing_suite_reports_its_caveats_without_a_trace(tmp_path: Path) -> No
     assert not (tmp_path / "cache/crdkit/traces").exists()
 
 
-def write_unredacted(path: Path, message: str, password: bytes = b"") -> Trace:
+def write_part(path: Path, message: str, password: bytes = b"") -> None:
     """Write the unredacted of a server that has one note and one Secret."""
 
     async def write() -> None:
-        file = trace_file.TraceFile(trace, path, {}, is_unredacted=True)
+        file = trace_file.TraceFile(trace, path, Start(), is_part=True)
         await asyncio.sleep(0)  # The file begins with the entries that the trace has by then.
         trace.add(Note(Category.BLOCKED, message))
         await file.close()
@@ -100,34 +101,31 @@ def write_unredacted(path: Path, message: str, password: bytes = b"") -> Trace:
     secret = {"metadata": {"name": "a"}, "data": {"password": base64.b64encode(password).decode()}}
     trace.secrets.add_secret(secret)
     asyncio.run(write())
-    return trace
 
 
 def test_secret_of_one_server_is_hidden_on_the_others(tmp_path: Path) -> None:
-    spoke = write_unredacted(tmp_path / "spoke", "copied hunter2")
-    write_unredacted(tmp_path / "hub", "stored", b"hunter2")
+    write_part(tmp_path / "spoke", "copied hunter2")
+    write_part(tmp_path / "hub", "stored", b"hunter2")
     lines = parts.conclude([tmp_path / "spoke", tmp_path / "hub"], tmp_path / "trace", has_failed=True)
-    redactor = spoke.secrets.redactor()
-    assert f"copied {redactor.placeholder('hunter2')}" in without_clock("\n".join(lines))
+    assert "copied (hidden " in "\n".join(lines)
     assert "hunter2" not in (tmp_path / "trace").read_text()
-    assert redactor.key.hex() not in (tmp_path / "trace").read_text()
 
 
 @pytest.mark.parametrize("has_failed", [False, True])
-def test_unredacted_trace_leaves_the_last_free_space_and_its_loss_is_reported(
+def test_part_leaves_the_last_free_space_and_its_loss_is_reported(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_failed: bool
 ) -> None:
     monkeypatch.setattr(trace_file, "RESERVED_BYTES", 1 << 62)
-    write_unredacted(tmp_path / "unredacted", "lost")
-    assert (tmp_path / "unredacted").read_bytes() == b""
-    (line,) = parts.conclude([tmp_path / "unredacted"], None, has_failed=has_failed)
+    write_part(tmp_path / "part", "lost")
+    assert (tmp_path / "part").read_bytes() == b""
+    (line,) = parts.conclude([tmp_path / "part"], None, has_failed=has_failed)
     assert line.startswith("crdkit envtest: The trace of a server is missing: it could not be written")
 
 
 def test_summary_says_which_servers_it_has_no_room_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(parts, "MAX_SUMMARIZED_BYTES", 1)
     for name in ("first", "second"):
-        write_unredacted(tmp_path / name, name)
+        write_part(tmp_path / name, name)
     lines = parts.conclude([tmp_path / "first", tmp_path / "second"], None, has_failed=True)
     assert without_clock("\n".join(lines[-3:-1])) == [
         "first",

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from crdkit.apiserver.observability.trace_format import HEADER
+from crdkit.apiserver.trace.lines import HEADER, ChangeLine
 from crdkit.testing.traces import reading, summary
 
 SECTION: Final = b'{"type":"section","title":"a","time":1}\n'
@@ -27,7 +27,7 @@ def test_change_gets_the_object_of_the_one_before_it(tmp_path: Path) -> None:
     (section,) = read(
         tmp_path, HEADER + SECTION + CREATE + b'{"type":"later"}\n' + UPDATE + b'{"type":"end","time":4}\n'
     )
-    assert [change.previous for change in section.of_type(reading.ChangeLine)] == [{}, {"a": 1}]
+    assert [change.previous for change in section.of_type(ChangeLine)] == [{}, {"a": 1}]
     assert (section.end, section.is_complete) == (4, True)
 
 
@@ -44,10 +44,20 @@ def test_unfinished_last_line_is_left_out(tmp_path: Path) -> None:
         (b'{"kind":"Event"}\n', "is not a trace of crdkit"),
         (HEADER.replace(b"1", b"2"), "reads only traces of version 1"),
         (HEADER + CREATE, "line 2 is damaged: expected a section"),
-        (HEADER + SECTION + b"\xff\0\n" + CREATE, "line 3 is damaged: it is not JSON"),
-        (HEADER + SECTION + b"[]\n", "line 3 is damaged: it is not a JSON object"),
-        (HEADER + SECTION + b'{"type":"request","code":"403"}\n', "line 3 is damaged: code has the wrong type"),
-        (HEADER + SECTION + b'{"type":"request","dropped":[1]}\n', "line 3 is damaged: dropped has the wrong type"),
+        (HEADER + SECTION + b"\xff\0\n" + CREATE, "line 3 is damaged: JSON is malformed"),
+        (HEADER + SECTION + b"[]\n", "line 3 is damaged: Expected `object`, got `array`"),
+        (
+            HEADER + SECTION + b'{"type":"request","code":"403"}\n',
+            "line 3 is damaged: Expected `int`, got `str` - at `..code`",
+        ),
+        (HEADER + SECTION + b'{"type":"request","dropped":[1]}\n', "line 3 is damaged: Expected `str`, got `int`"),
+        (HEADER + SECTION + b'{"type":"change","object":[]}\n', "line 3 is damaged: Expected `object`"),
+        (HEADER + SECTION + b'{"type":"log","lines":["a"]}\n', "line 3 is damaged: times and lines differ"),
+        pytest.param(
+            HEADER + SECTION + b'{"type":"change","object":' + b'{"a":' * 5000 + b"1" + b"}" * 5001 + b"\n",
+            "line 3 is damaged",
+            id="deep",
+        ),
     ],
 )
 def test_damaged_or_foreign_file(tmp_path: Path, content: bytes, message: str) -> None:

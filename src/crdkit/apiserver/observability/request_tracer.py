@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Final
+from typing import Any, Final
 
-from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import SECRET
 from crdkit.apimachinery.scheme.protobuf import envelope
 from crdkit.apiserver.auth.user import ANONYMOUS
@@ -63,19 +64,21 @@ class RequestTracer:
             entry.content_type = request.headers.get(b"content-type")
             entry.kube = request.kube
             entry.body = request.body
-        if status and request.info.resource == SECRET.plural and isinstance(request.body, bytes):
-            self._add_undecoded_secret(request, request.body)
         self._trace.add(entry)
+        if request.info.resource == SECRET.plural and not effects.revisions and isinstance(request.body, bytes):
+            # The write was not stored, but its error or a log may quote it.
+            with suppress(ValueError):  # A malformed body has no values.
+                sent = decode_body(request.body, request.headers.get(b"content-type"), request.kube)
+                self._trace.add_unstored(SECRET.kind, sent)
 
-    def _add_undecoded_secret(self, request: HttpRequest, body: bytes) -> None:
-        """Remember the values of a write that was rejected before admission. Its error or a log may quote them."""
-        if not self._trace.keeps_entries or not body:
-            return
-        is_protobuf = request.headers.get(b"content-type").startswith(PROTOBUF)
-        with suppress(ValueError):  # A malformed body has no values to find.
-            sent = envelope.decode(envelope.unwrap(body), request.kube) if is_protobuf else json.decode(body)
-            if isinstance(sent, dict):
-                self._trace.secrets.add_secret(sent)
+
+def decode_body(body: bytes, content_type: str, kube: KubeVersion) -> Any:
+    """Return the object or patch in a request's body, or None if it is empty."""
+    if not body:
+        return None
+    if content_type.startswith(PROTOBUF):
+        return envelope.decode(envelope.unwrap(body), kube)
+    return yaml.read(body).value if "yaml" in content_type else json.decode(body)
 
 
 def allows_stale(request: HttpRequest) -> bool:

@@ -12,7 +12,6 @@ from typing import TypeAlias
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.status import StatusError, invalid
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.scheme.kinds import SECRET
 from crdkit.apimachinery.scheme.sent_values import for_messages
 from crdkit.apiserver.managedfields.manager import ignore_timestamp_changes
 from crdkit.apiserver.registry import metadata
@@ -20,7 +19,7 @@ from crdkit.apiserver.registry.admission import AdmissionChain, RequestAdmission
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.strategy import Strategy
-from crdkit.apiserver.trace.decisions import is_recording, note_name, note_rejected_update, note_secret
+from crdkit.apiserver.trace.decisions import is_recording, note_name, note_rejected_update
 
 Build: TypeAlias = Callable[[WriteContext, JsonObject | None], Awaitable[JsonObject]]
 """Builds the new object from the old one: decodes, patches or applies, prunes, defaults and updates managedFields."""
@@ -38,8 +37,6 @@ async def prepare_write(
     admission = RequestAdmission(chain, ctx, endpoint, old)
 
     new = await build(ctx, old)
-    if ctx.info.prefix == SECRET.prefix:
-        note_secret(new)
     if old is None:
         note_name(new["metadata"])
         strategy.check_create_allowed(ctx, new["metadata"].get("name") or ctx.request.name)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import asdict, fields
 from typing import Final
 
@@ -67,8 +67,7 @@ class HooksHandler(ControlHandler):
                 result["silenced"] = self.injector.silence_connections(_parse_matcher(parameters))
             case "GET", "requests":
                 requests = _parse_matcher(parameters).select(self._trace.requests())
-                hide = self._trace.secrets.hide
-                result["items"] = [_describe_request(request, hide) async for request in time_sliced(requests)]
+                result["items"] = [_describe_request(request) async for request in time_sliced(requests)]
             case "GET", "role":
                 cluster_wide = parameters.pop("clusterWide", False) in (True, "true")
                 requests = _parse_matcher(parameters).select(self._trace.requests())
@@ -95,12 +94,12 @@ def _describe_fault(fault: Fault) -> JsonObject:
     return selected | {name: getattr(fault, name) for name in (*_FAULT_TYPES, "hits")}
 
 
-def _describe_request(request: RequestEntry, hide: Callable[[str], str]) -> JsonObject:
+def _describe_request(request: RequestEntry) -> JsonObject:
     info = target_of(request)
     target = {name: getattr(info, name) for name in _MATCHER_TYPES if name != "user"} | {"changed": request.changed}
     return target | {
         "user": request.user,
         "code": request.code,
-        "message": request.short_message(hide),
+        "message": request.short_message,
         "fault": request.fault,
     }

@@ -5,28 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 from fnmatch import fnmatchcase
-from typing import Any, Final
+from typing import Final
 
-from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apimachinery.scheme.protobuf import envelope
 from crdkit.apiserver.auth.attributes import RequestAttributes
-from crdkit.apiserver.endpoints.messages import PROTOBUF
+from crdkit.apiserver.observability.request_tracer import decode_body
 from crdkit.apiserver.trace.entries import Origin, RequestEntry
 
 WRITE_VERBS: Final = ("create", "update", "patch", "delete", "deletecollection")
 _VERBS: Final = ("get", "list", "watch", *WRITE_VERBS, "write")
-
-
-def decode_body(body: bytes, content_type: str, kube: KubeVersion) -> Any:
-    """Return the object or patch in a request's body, or None if it is empty."""
-    if not body:
-        return None
-    if content_type.startswith(PROTOBUF):
-        return envelope.decode(envelope.unwrap(body), kube)
-    return yaml.read(body).value if "yaml" in content_type else json.decode(body)
 
 
 def with_created_name(info: RequestAttributes, body: bytes, content_type: str, kube: KubeVersion) -> RequestAttributes:

@@ -25,7 +25,7 @@ _MAX_PATH_LENGTH: Final = 500
 _MAX_MESSAGE_LENGTH: Final = 20_000
 _MAX_VALUE_BYTES: Final = 1000
 _LONG_VALUE: Final = "(a long value)"
-"""Stands for a value that is not kept. In a part of it, a secret could not be recognized."""
+"""Stands for a value that is not kept."""
 
 current_effects: Final[ContextVar[Effects | None]] = ContextVar("effects", default=None)
 current_reason: Final = ContextVar("reason", default="")
@@ -47,12 +47,6 @@ def note_name(metadata: JsonObject) -> None:
         effects.name = (metadata.get("name") or "")[:_MAX_PATH_LENGTH]
         if not effects.name:
             effects.generate_name = (metadata.get("generateName") or "")[:_MAX_PATH_LENGTH]
-
-
-def note_secret(secret: JsonObject) -> None:
-    """Record the Secret of a write. If that is rejected, a message or a log may quote values that were never stored."""
-    if effects := current_effects.get():
-        effects.secret = secret
 
 
 def note_denial(denial: Denial) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import field
 from typing import Final, NamedTuple, TypeAlias
 
@@ -79,8 +79,6 @@ class Effects:
     writer: Writer | None = None
     name: str = ""
     """The name of the object in a create, whose URL has none."""
-    secret: JsonObject | None = None
-    """The Secret that the request tries to write, until the trace has taken its values."""
     generate_name: str = ""
     """The prefix in a create whose name the server generates."""
     revisions: list[Revision] = field(default_factory=list)
@@ -151,9 +149,11 @@ class RequestEntry(TraceEntry):
         line = f"{self.code} {self.info.verb} {self.info.path} by {sender}"
         return f"{line} [injected {self.fault}]" if self.fault else line
 
-    def short_message(self, hide: Callable[[str], str]) -> str:
-        """Return the beginning of the error message, without secrets and the wrapping around a conversion error."""
-        return storage_errors.summarize(hide(self.message))[:_SHORT_MESSAGE_LENGTH] if self.message else ""
+    @property
+    def short_message(self) -> str:
+        """The beginning of the error message, without the wrapping around a conversion error."""
+        message = storage_errors.summarize(self.message)
+        return message if len(message) <= _SHORT_MESSAGE_LENGTH else f"{message[:_SHORT_MESSAGE_LENGTH]}..."
 
     @property
     def message(self) -> str:

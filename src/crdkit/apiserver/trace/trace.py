@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple, cast
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.scheme.kinds import SECRET, find_kind
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Event, Revision
@@ -61,7 +62,7 @@ class Trace:
         self.secrets = SecretValues()
         self.next_number = 0
         self.closing_lines: Sequence[bytes] = ()
-        """The lines, without secrets, that a file of this trace gets before its last one."""
+        """The finished lines that a file of this trace gets before its last one."""
         self.has_tried_file = asyncio.Event()
         """Set once the server has begun the file of this trace, or has failed to."""
         self.has_lost_file = False
@@ -87,6 +88,7 @@ class Trace:
         """Add an entry for each change of an object from now on. ``tokens`` are the server's static tokens."""
         self.secrets = SecretValues(tokens)
         if self.keeps_entries:
+            self.secrets.publish()
             self.clear()
             self._add_secrets(cache)
             cache.subscribe(OBJECTS, self._on_event)
@@ -135,6 +137,11 @@ class Trace:
         change = self._unclaimed[event.revision] = ChangeEntry(event)
         self.add(change)
 
+    def add_unstored(self, kind: Json, content: Json) -> None:
+        """Take note of an object or a patch that was rejected or is yet to be sent. Messages may quote it."""
+        if self.keeps_entries and kind == SECRET.kind:
+            self.secrets.add_secret(content)
+
     def claim(self, revision: Revision, subject: Subject) -> None:
         """Attribute the change with a revision to the current request, and give it the current reason."""
         if (change := self._unclaimed.pop(revision, None)) is None:
@@ -150,10 +157,6 @@ class Trace:
         entry.number = self.next_number
         entry.time = time.time()
         self.next_number += 1
-        if isinstance(entry, RequestEntry) and entry.effects.secret:
-            if self.keeps_entries and not entry.effects.revisions:
-                self.secrets.add_secret(entry.effects.secret)
-            entry.effects.secret = None
         if self.keeps_entries:
             self._keep(entry)
         for listener in self.listeners:

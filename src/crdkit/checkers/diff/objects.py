@@ -13,6 +13,7 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
+from crdkit.apiserver.trace.secrets import redactor_for_manifests
 from crdkit.checkers.comparison import compare, removed_fields, show
 from crdkit.checkers.diff.revisions import Revision, compared_names
 from crdkit.checkers.dry_run.crd import InternalCRD
@@ -23,7 +24,6 @@ from crdkit.checkers.manifests.documents import Document, NoInput, objects, pars
 from crdkit.checkers.manifests.identity import entry_versions
 from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.escaping import without_credentials
-from crdkit.checkers.responses.results import redactor_for
 
 
 @record
@@ -111,7 +111,8 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
             report.checked += 1
             if affected := _check(document, crd, new.load(crd.name) if crd.name in new.documents else None):
                 report.affected.append(affected)
-    hide = redactor_for(objects(item for manifests in report.files for item in manifests.inputs)).text
+    read = objects(item for manifests in report.files for item in manifests.inputs)
+    hide = redactor_for_manifests(document.value for document in read).text
     report.affected = [replace(affected, errors=list(map(hide, affected.errors))) for affected in report.affected]
     if not report.checked and not any(source.startswith(sources.CLUSTER) for source in object_sources):
         raise NoInput(f"no custom resources of the old CRDs found in {', '.join(object_sources)}")

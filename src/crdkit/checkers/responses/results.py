@@ -2,25 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Iterator, Mapping
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.errors import WHOLE_OBJECT, ErrorKind, FieldWarning
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json
-from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.scheme.decode_errors import UnknownField, unknown_field
-from crdkit.apimachinery.scheme.kinds import SECRET
-from crdkit.apiserver.trace.secrets import Redactor, SecretValues
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at, says_rules_were_skipped
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import helm_values
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input, objects
-from crdkit.checkers.manifests.identity import display_name
+from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.unchecked import Unchecked
 
@@ -147,38 +141,3 @@ def _manifest_path(document: Document, path: FieldPath) -> FieldPath:
         if path.is_within(reported) and is_crd(document.value):
             return actual.join(path[len(reported) :])
     return path
-
-
-def without_secrets(findings: Iterable[Finding], inputs: Sequence[Input]) -> list[Finding]:
-    """Return some findings with a placeholder for each value of the Secrets among some manifests.
-
-    Only the findings about a Secret, or about an object with a copy of a value, are changed. The others must not depend
-    on which Secrets are in the input, since a baseline compares their messages. The number of a subject is an index
-    into the ``inputs``.
-    """
-    findings = list(findings)
-    if not findings:
-        return findings
-    redactor = redactor_for(objects(inputs))
-    names = [display_name(item.document.value) if isinstance(item.document, Document) else "" for item in inputs]
-    reported = {names[finding.subject.number] for finding in findings if 0 <= finding.subject.number < len(names)}
-    with_secrets = set()  # An update's error can quote the old object, which has the same name.
-    for manifest in (document.value for document in objects(inputs)):
-        name = display_name(manifest)
-        if name in reported and (manifest.get("kind") == SECRET.kind or redactor.for_data(json.encode(manifest))):
-            with_secrets.add(name)
-    numbers = {number for number, name in enumerate(names) if name in with_secrets}
-    return [
-        replace(finding, message=redactor.text(finding.message)) if finding.subject.number in numbers else finding
-        for finding in findings
-    ]
-
-
-def redactor_for(documents: Iterable[Document]) -> Redactor:
-    """Return a redactor for the Secrets among some manifests, whose placeholder is the same in each run."""
-    values = SecretValues(has_digests=False)
-    for document in documents:
-        values.add_name(string_at(document.value, "metadata", "name"))
-        if document.value.get("kind") == SECRET.kind:
-            values.add_secret(document.value)
-    return values.redactor()

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import copy
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
@@ -20,7 +19,6 @@ from crdkit.checkers.manifests.identity import GroupKind, defined_kind
 from crdkit.checkers.report.findings import Report, Severity, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds
-from crdkit.checkers.responses.results import without_secrets
 from crdkit.checkers.validate.crd_sources.crd_cache import without_placeholder_ca
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import VALIDATING_POLICY, Plan, Step, is_test_file
@@ -48,7 +46,7 @@ class Applier:
     def __init__(self, registry: Registry, validation: FieldValidation, *, webhooks: bool) -> None:
         self.cluster = TargetCluster(registry)
         self._kube = registry.kube
-        self._trace = registry.trace
+        self._has_trace = registry.trace is not None
         self._remote_apis = registry.remote_apis
         self._validation = validation
         self._applies_webhooks = webhooks
@@ -85,10 +83,7 @@ class Applier:
             if step.key.group_kind == VALIDATING_POLICY and step.subject in report.objects:
                 for path, message in self.cluster.policy_mistakes(report.objects[step.subject]):
                     report.findings.append(step.finding(path, f"{path}: type checking: {message}"))
-        report.findings = without_secrets(report.findings, inputs)
-        if self._trace:  # It knows the Secrets of earlier calls, and those of clients.
-            hide = self._trace.secrets.hide
-            report.findings = [replace(finding, message=hide(finding.message)) for finding in report.findings]
+        report.findings = plan.finished(report.findings, has_server=self._has_trace)
         return outcome
 
     def _skip_reason(self, step: Step) -> Unchecked | None:

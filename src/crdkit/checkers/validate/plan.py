@@ -11,12 +11,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
-from crdkit.apimachinery.scheme.kinds import all_kinds
+from crdkit.apimachinery.scheme.kinds import SECRET, all_kinds
+from crdkit.apiserver.trace import secrets
 from crdkit.checkers.dry_run.cluster import without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import gitops, variables
@@ -147,6 +149,7 @@ class Plan:
         cluster: ClusterState | None = None,
     ) -> None:
         self._cluster = cluster
+        self._inputs = [*inputs, *against]
         self.parse_errors: list[Finding] = []
         self.kinds: dict[GroupKind, list[str]] = {}
         """The apiVersions of each built-in kind and of each kind that a CRD defines."""
@@ -176,6 +179,35 @@ class Plan:
         # Helm's records are never stored, so that no policy of the input can print them.
         records = {step.subject for step in old if releases.is_record(step.document.value)}
         self.steps = in_order(_params_first([step for step in steps if step.subject not in records]))
+
+    def finished(self, findings: Sequence[Finding], *, has_server: bool = False) -> list[Finding]:
+        """Return some findings with a placeholder for each value of the Secrets among the manifests.
+
+        Only the findings about a Secret, or about an object with a copy of a value, are changed. The others must not
+        depend on which Secrets are in the input, since a baseline compares their messages. With ``has_server``, the
+        Secrets that clients and earlier plans have sent to a server are hidden in all of them.
+        """
+        if not findings:
+            return []
+        manifests = [document.value for document in objects(self._inputs)]
+        redactor = secrets.redactor_for_manifests(manifests)
+        names = [display_name(item.value) if isinstance(item, Document) else "" for _, item in self._inputs]
+        reported = {names[finding.subject.number] for finding in findings if 0 <= finding.subject.number < len(names)}
+        with_secrets = {  # An update's error can quote the old object, which has the same name.
+            name
+            for manifest in manifests
+            if (name := display_name(manifest)) in reported
+            and (manifest.get("kind") == SECRET.kind or redactor.is_in(json.encode(manifest).decode()))
+        }
+        numbers = {number for number, name in enumerate(names) if name in with_secrets}
+        result = [
+            replace(finding, message=redactor.text(finding.message)) if finding.subject.number in numbers else finding
+            for finding in findings
+        ]
+        if has_server:
+            hide = secrets.redactor_for_process().text
+            result = [replace(finding, message=hide(finding.message)) for finding in result]
+        return result
 
     def _learn_kinds(self, manifests: Iterable[JsonObject]) -> None:
         """Record the apiVersions and the scope of the kind that each CRD among some manifests defines."""

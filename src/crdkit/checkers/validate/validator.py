@@ -13,7 +13,6 @@ from crdkit.checkers.report.findings import Finding, Report
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason
-from crdkit.checkers.responses.results import without_secrets
 from crdkit.checkers.validate import batches, overlays
 from crdkit.checkers.validate.crd_sources.library import CATALOG_HINT, CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
@@ -53,7 +52,7 @@ def validate(
         report.partial |= part.partial
         report.objects |= part.objects
         report.hints += part.hints
-    report.findings = without_secrets(report.findings, [*inputs, *against])
+    report.findings = plan.finished(report.findings)
     # The order must not depend on the batches. An existing object can be in several, with the same findings.
     report.findings = sorted(dict.fromkeys(report.findings), key=lambda finding: finding.subject.number)
     report.hints = sorted(set(report.hints))

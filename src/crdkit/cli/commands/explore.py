@@ -230,7 +230,9 @@ def _exit_if_incomplete(report: ExplorationReport, trace_line: str) -> None:
     has_errors = any(finding.severity is Severity.ERROR for finding in report.findings)
     reference = report.reference
     if reference.is_broken:
-        reporting.write(f"{report.hide(text.describe_problems(reference))}\n{trace_line}".rstrip(), err=True)
+        reporting.announce(text.describe_problems(reference))
+        if trace_line:
+            reporting.write(trace_line, err=True)
         is_of_operator = report.findings and not any(problem.is_of_setup for problem in reference.problems)
         sys.exit(1 if has_errors or is_of_operator else reporting.EXIT_CANNOT_RUN)
     if not has_errors and (reason := report.why_unchecked()):

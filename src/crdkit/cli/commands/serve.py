@@ -58,7 +58,7 @@ def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file:
 
         settings = configured
         if is_envtest:
-            settings = replace(settings, shutdown_timeout=_ENVTEST_SHUTDOWN_SECONDS, trace_is_unredacted=True)
+            settings = replace(settings, shutdown_timeout=_ENVTEST_SHUTDOWN_SECONDS, trace_is_part=True)
         console = serving.create_console(flags["ui_port"]) if flags["ui"] else None
         describe = serving.introduction if is_envtest else _banner  # Under envtest, this goes to a test's log.
 

@@ -6,10 +6,11 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.apiserver.trace.lines import ChangeLine, Request
 from crdkit.console.changes import client_of
 from crdkit.console.viewer.objects import TracedObject
 from crdkit.testing.traces.index import Index
-from crdkit.testing.traces.reading import ChangeLine, Request, Section
+from crdkit.testing.traces.reading import Section
 
 _KEPT_MILESTONES: Final = 3
 """How many of the first creations and deletions are listed, and how many of the last."""

@@ -9,8 +9,9 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apimachinery.scheme.kinds import all_kinds
+from crdkit.apiserver.trace.lines import ChangeLine, Line, Request
 from crdkit.testing.traces.facts import object_name
-from crdkit.testing.traces.reading import ChangeLine, Line, Request, Section
+from crdkit.testing.traces.reading import Section
 
 
 @record(frozen=False, eq=False)

@@ -8,17 +8,17 @@ from itertools import groupby
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.paths import format_path
-from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.differences import differences
 from crdkit.apiserver.trace.entries import Category
+from crdkit.apiserver.trace.lines import ChangeLine, Line, Log, Note, Request, Wait
 from crdkit.console.changes import client_of
 from crdkit.console.viewer.objects import ObjectIndex, resource_of
 from crdkit.testing.traces.facts import action_of
 from crdkit.testing.traces.fields import Field, attempted_fields, changed_fields, describe_fields
 from crdkit.testing.traces.index import changes_nothing
-from crdkit.testing.traces.reading import ChangeLine, Line, Log, Note, Request, Section, Wait
+from crdkit.testing.traces.reading import Section
 
 MAX_TEXT_LENGTH: Final = 10_000
 _FIELDS_LENGTH: Final = 300
@@ -26,7 +26,6 @@ _MAX_LOG_LINES: Final = 50
 _MAX_REMARKS: Final = 50
 
 
-@record(frozen=False, eq=False, kw_only=True)
 class LogEntry(Line):
     """Lines that a program or a logger has written at the same time, such as a message and its traceback."""
 

@@ -8,10 +8,11 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.trace.lines import ChangeLine, Line, Note, Request, Wait
 from crdkit.console.changes import client_of
 from crdkit.console.viewer.objects import ObjectIndex, resource_of
 from crdkit.console.viewer.rows import LogEntry, Row, RowFormatter, is_rejected, log_entries, start_of
-from crdkit.testing.traces.reading import ChangeLine, Line, Note, Request, Section, Wait
+from crdkit.testing.traces.reading import Section
 
 _REMARKS: Final = "Warnings or ignored parts"
 _NOTES: Final = "Notes"

@@ -12,6 +12,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.registry.request import Query
+from crdkit.apiserver.trace.lines import ChangeLine, Wait
 from crdkit.console import changes
 from crdkit.console.paging import number, page_of
 from crdkit.console.site import Site
@@ -22,7 +23,7 @@ from crdkit.console.viewer.timeline import Filters, Timeline, activity, filters_
 from crdkit.testing.traces import waits
 from crdkit.testing.traces.facts import Fact, listed, program_of
 from crdkit.testing.traces.index import WRITE_VERBS, Index, changes_nothing
-from crdkit.testing.traces.reading import ChangeLine, Section, Wait
+from crdkit.testing.traces.reading import Section
 from crdkit.testing.traces.summary import Summary, summarize
 
 _PAGE_SIZE: Final = 100

@@ -7,8 +7,9 @@ from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
+from crdkit.explore.transcripts.cutting import cut
 from crdkit.explore.transcripts.keys import describe, is_custom, key_of
-from crdkit.explore.transcripts.output import cut, describe_line, logged_errors
+from crdkit.explore.transcripts.output import describe_line, logged_errors
 from crdkit.explore.transcripts.transcript import StepTranscript, Transcript
 from crdkit.explore.verdicts.verdict import Observation
 

@@ -10,7 +10,8 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.apiserver.trace.secrets import PLACEHOLDER
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.trace.secrets import redactor_for_process
 from crdkit.checkers.report.baseline import Baseline
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import abbreviate
@@ -21,6 +22,7 @@ from crdkit.explore.report.titles import title_of
 from crdkit.explore.transcripts.histories import selects
 from crdkit.explore.transcripts.ignore import entry_for
 from crdkit.explore.transcripts.keys import describe
+from crdkit.explore.transcripts.output import as_pattern
 from crdkit.explore.verdicts.differences import Difference, Error
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -31,8 +33,11 @@ _MAX_ACCEPTING_ENTRIES: Final = 4
 """The most fields that a suggested ``--ignore`` lists. With more, it names the histories, to stay short."""
 _MAX_PATTERN_LENGTH: Final = 60
 """How much of a log line a suggested ``--ignore`` quotes. A wildcard stands for the rest."""
-_NOT_LITERAL: Final = re.compile(PLACEHOLDER.pattern + "|['\"]")
-"""The placeholder of a secret, which differs in each run, and quotes, which a log in JSON escapes."""
+_QUOTE: Final = re.compile("['\"]")
+"""A suggested ``--ignore`` has a wildcard for a quote, which a log in JSON escapes."""
+_COMMAND: Final = re.compile(r"^(  (?:Trace|Replay|Accept): .*)$", re.MULTILINE)
+_LITERAL_FIELDS: Final = ("id", "status", "severity", "histories", "replay", "trace", "ignore")
+"""The fields in JSON that are terms of ours or parts of a command. They must stay as they are."""
 _WHY: Final = (
     "crdkit compares each history with a fresh install. Only the author knows whether a difference is intended."
 )
@@ -100,12 +105,13 @@ class ExplorationReport:
         self.exploration = evaluator.exploration
         self.reference = evaluator.reference
         self.ignore = evaluator.policy.ignore
-        self.hide = evaluator.hide
+        self._redactor = redactor_for_process()
+        self._hide = self._redactor.text
         self.results = evaluator.results()
         self.internal_errors = evaluator.internal_errors
         self.interference = _describe_interference(evaluator.interference) if evaluator.interference else ""
         """A description of how edits that shared a run have affected each other, or an empty string."""
-        self.omissions = [*self.exploration.omissions, *map(self.hide, _uncompared(self.reference))]
+        self.omissions = [*self.exploration.omissions, *map(self._hide, _uncompared(self.reference))]
         """A description of each thing that could not be checked, with the reason."""
         self.accepted: int | None = None
         """The number of differences that the baseline has accepted, if there is one."""
@@ -118,6 +124,14 @@ class ExplorationReport:
             self._apply_baseline(load_baseline)
         self.findings = self._findings()
 
+    def finished_text(self, text: str) -> str:
+        """Return the report for a terminal without secrets. Its commands stay as they are, so that they work."""
+        return "".join(part if index % 2 else self._hide(part) for index, part in enumerate(_COMMAND.split(text)))
+
+    def finished_json(self, content: JsonObject) -> JsonObject:
+        """Return the details of the runs in JSON without secrets."""
+        return {name: self._redactor.strings(value, _LITERAL_FIELDS) for name, value in content.items()}
+
     def with_status(self, *statuses: Status) -> list[Result]:
         """Return the results with one of some statuses."""
         return [result for result in self.results if result.status in statuses]
@@ -126,7 +140,7 @@ class ExplorationReport:
         """Write the runs that the findings refer to, and a reference run, to a trace file. Raises `OSError`."""
         files.append(path, sections.of_reference(self.reference))
         for finding in self.findings:
-            failure = f"{finding.title}.\n{self.hide(str(finding.lead.difference))}"
+            failure = f"{finding.title}.\n{self._hide(str(finding.lead.difference))}"
             if lines := list(sections.of_finding(finding.lead, finding.label, failure, self.reference)):
                 files.append(path, lines)
                 finding.viewer = shlex.join(["crdkit", "ui", str(path), "--test", finding.label])
@@ -210,7 +224,7 @@ class ExplorationReport:
         for result in self.results:
             subject = self._subject(result.history.id)
             if result.status in UNCHECKED:
-                report.skip(subject, Unchecked(Reason.INCONCLUSIVE, self.hide(reason_of(result))))
+                report.skip(subject, Unchecked(Reason.INCONCLUSIVE, self._hide(reason_of(result))))
             else:
                 report.checked.append(subject)
         if not (self.results or self.reference.is_broken):
@@ -226,8 +240,8 @@ class ExplorationReport:
         line = self.exploration.steps[occurrence.lead.step.index].line
         rule = group.lead.difference.rule.value
         details = {
-            "history": self.hide(str(occurrence.history)),
-            "differences": [self.hide(str(difference)) for difference in occurrence.differences],
+            "history": self._hide(str(occurrence.history)),
+            "differences": [self._hide(str(difference)) for difference in occurrence.differences],
             "replay": self._replay(occurrence),
             "accept": group.accepting_options,
         }
@@ -296,7 +310,7 @@ def _entry_for(difference: Difference) -> str:
         return entry_for(difference.key, difference.ignored_as)
     if not difference.log_pattern.strip("*"):
         return ""
-    pattern = _NOT_LITERAL.sub("*", difference.log_pattern)[:_MAX_PATTERN_LENGTH]
+    pattern = _QUOTE.sub("*", as_pattern(difference.log_pattern))[:_MAX_PATTERN_LENGTH]
     return f"Log: {pattern.rstrip('*')}*"
 
 

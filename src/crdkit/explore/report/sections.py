@@ -9,10 +9,10 @@ from __future__ import annotations
 import zlib
 from collections.abc import Iterator, Sequence
 
-from crdkit.apimachinery.gocompat import json
-from crdkit.apiserver.observability.trace_format import LineEncoder, encode_line
-from crdkit.apiserver.trace.entries import Subject, Wait
-from crdkit.apiserver.trace.secrets import SecretValues
+from msgspec.structs import replace
+
+from crdkit.apiserver.trace.entries import Subject
+from crdkit.apiserver.trace.lines import Start, Wait, decode
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.histories import Edit
@@ -63,13 +63,18 @@ def _subject(preferred: Sequence[ObjectKey | None], step: StepTranscript, transc
 
 
 def _wait(subject: Subject, recording: Recording, step: StepTranscript) -> Wait:
-    wait = Wait(subject, f"for the outcome of {step.title}", recording.start_time + step.began, has_failed=True)
-    wait.time = recording.start_time + step.ended
-    return wait
+    return Wait(
+        time=recording.start_time + step.ended,
+        seconds=round(step.ended - step.began, 6),
+        message=f"for the outcome of {step.title}",
+        failed=True,
+        **subject._asdict(),
+    )
 
 
 def _lines(recording: Recording, title: str, failure: str = "", wait: Wait | None = None) -> list[bytes]:
     first, *others = zlib.decompress(recording.section).splitlines(keepends=True)
-    header = encode_line(json.decode(first) | {"title": title, "failed": bool(failure), "failure": failure})
-    waits = [LineEncoder().encode(wait, SecretValues().redactor())] if wait else []
-    return [header, *waits, *others]
+    start = decode(first)
+    assert isinstance(start, Start)
+    start = replace(start, title=title, failed=bool(failure), failure=failure)
+    return [start.encode(), *([wait.encode()] if wait else []), *others]

@@ -9,6 +9,7 @@ from itertools import groupby
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
+from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
@@ -18,9 +19,10 @@ from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGroup
 from crdkit.explore.report.titles import input_of, title_of
 from crdkit.explore.transcripts import CHECKS
+from crdkit.explore.transcripts.cutting import cut
 from crdkit.explore.transcripts.fields import TIME, sorted_fields, without_times
 from crdkit.explore.transcripts.keys import JOB, describe, is_custom, key_of
-from crdkit.explore.transcripts.output import cut, describe_line, logged_errors
+from crdkit.explore.transcripts.output import describe_line, logged_errors
 from crdkit.explore.verdicts.differences import DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -128,7 +130,7 @@ def render(report: ExplorationReport) -> str:
         "Accepted in the baseline, but no longer found": report.gone,
         "Not confirmed": list(_unconfirmed_lines(report)),
         "Inconclusive": [
-            f"{result.history.id}: {report.hide(result.incomplete).splitlines()[0][:_MAX_REASON_LENGTH]}"
+            f"{result.history.id}: {shortened(result.incomplete.splitlines()[0], _MAX_REASON_LENGTH)}"
             for result in report.with_status(Status.INCONCLUSIVE)
         ],
         "Fields that were not edited. To test one, give it a value in a sample (text in lower case)": fields,
@@ -136,20 +138,20 @@ def render(report: ExplorationReport) -> str:
         "Exemptions that were used (-o json has each difference)": list(_exemption_lines(report)),
     }
     parts = [
-        *(_describe_finding(finding, report) for finding in report.findings),
-        report.hide(escaping.terminal(report.interference)),
-        *(report.hide(_joined(_titled({title: lines}))) for title, lines in lists.items()),
+        *(_describe_finding(finding) for finding in report.findings),
+        escaping.terminal(report.interference),
+        *(_joined(_titled({title: lines})) for title, lines in lists.items()),
     ]
-    return "\n\n".join(filter(None, parts))
+    return report.finished_text("\n\n".join(filter(None, parts)))
 
 
 def _exemption_lines(report: ExplorationReport) -> Iterator[str]:
     for name, differences in report.exemption_uses().items():
-        example = report.hide(str(next(iter(differences.values()))))[:_MAX_EXAMPLE_LENGTH]
+        example = shortened(str(next(iter(differences.values()))), _MAX_EXAMPLE_LENGTH)
         yield f"{name}, in {counted(len(differences), 'history')}. For example: {example}"
 
 
-def _describe_finding(finding: FindingGroup, report: ExplorationReport) -> str:
+def _describe_finding(finding: FindingGroup) -> str:
     """Return a finding with its history and its differences, and how to view, replay and accept it."""
     first, *others = finding.occurrences
     seen = "once" if finding.runs == 1 else f"in {finding.runs} runs"
@@ -158,7 +160,7 @@ def _describe_finding(finding: FindingGroup, report: ExplorationReport) -> str:
         "The operator says": _shortened(finding.statements),
         "Also seen in": _other_occurrences(first, others),
     }
-    lines = list(map(report.hide, [str(first.history), *_titled(parts)]))
+    lines = [str(first.history), *_titled(parts)]
     if finding.severity is Severity.NOTE:
         lines.append("The run that wrote the baseline did not finish this history.")
     commands = {"Trace": finding.viewer, "Replay": finding.replay, "Accept": finding.accepting_options}

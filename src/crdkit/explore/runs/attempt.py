@@ -67,7 +67,6 @@ class Attempt:
             is_copy=bool(self.recorder.namespace),
             has_fired=run.operator.has_met_fault,
             locks=sorted(run.journal.locks),
-            secrets=frozenset().union(*(other.cluster.monitor.redactor().values() for other in self._runs)),
         )
 
     def finished_transcript(self, *, is_replay: bool) -> Transcript:

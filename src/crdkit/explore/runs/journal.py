@@ -19,10 +19,11 @@ from crdkit.apiserver.test_hooks.matching import WRITE_VERBS, target_of
 from crdkit.apiserver.trace.entries import RequestEntry
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
 from crdkit.explore.transcripts import keys
+from crdkit.explore.transcripts.cutting import cut
 from crdkit.explore.transcripts.fields import IDENTIFIER, changed_paths, flatten, without_bookkeeping, without_times
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.keys import key_of
-from crdkit.explore.transcripts.output import cut, is_panic, last_lines, panic_origin
+from crdkit.explore.transcripts.output import is_panic, last_lines, panic_origin
 from crdkit.explore.transcripts.requests import Request, Target
 from crdkit.explore.transcripts.secrets import decoded
 from crdkit.explore.transcripts.stack_traces import logged_exceptions
@@ -143,13 +144,10 @@ class Journal:
             if is_panic(line.text) and not is_shortened:
                 origin = panic_origin([later.text for later in pending[index : index + _MAX_STACK_LINES]])
             text = line.text
-            if len(text) > _MAX_LINE_LENGTH:  # A secret that has been cut could not be recognized later.
-                text = self._hide(text)[:_MAX_LINE_LENGTH]
+            if len(text) > _MAX_LINE_LENGTH:
+                text = f"{text[: _MAX_LINE_LENGTH - 1]}…"
             self.output.append(line._replace(text=text, origin=origin))
         self.output = last_lines(self.output, _MAX_LINES)
-
-    def _hide(self, text: str) -> str:
-        return self._monitor.redactor().text(text)
 
     def snapshot(self, namespace: str = "") -> Snapshot:
         """Return the objects that have been written in a namespace, or by default in the whole cluster."""
@@ -207,7 +205,7 @@ class Journal:
             code=recorded.code,
             changed=recorded.changed,
             user=recorded.user,
-            message=recorded.short_message(self._hide),
+            message=recorded.short_message,
             allows_stale=recorded.allows_stale,
             fault=recorded.fault,
         )

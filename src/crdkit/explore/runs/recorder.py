@@ -15,10 +15,9 @@ from typing import Any, Final, TypeVar, cast
 from crdkit.apimachinery.gocompat import json
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import Condition
-from crdkit.explore.transcripts.output import last_lines
+from crdkit.explore.transcripts.output import last_lines, with_quoted
 from crdkit.explore.transcripts.requests import Request
-from crdkit.explore.transcripts.stack_traces import logged_exceptions
-from crdkit.explore.transcripts.transcript import Failure, Line, Phase, Snapshot, StepTranscript
+from crdkit.explore.transcripts.transcript import Failure, Phase, Snapshot, StepTranscript
 
 T = TypeVar("T")
 
@@ -75,7 +74,7 @@ class Recorder:
             last_change=changes[-1].seconds if changes else step.began,
             snapshot=self._moved(journal.snapshot(self.namespace)),
             requests=self._moved(_both_ends(requests)),
-            output=self._moved(self._with_redacted(last_lines(output, _MAX_LINES))),
+            output=self._moved(with_quoted(last_lines(output, _MAX_LINES))),
             events=self._moved(
                 [event for event in journal.events.values() if self._is_own(event.seconds, event.key.namespace)]
             ),
@@ -95,23 +94,6 @@ class Recorder:
         if earlier := self.steps[-1].failure:  # A reference goes on after a rejection, which may be the cause of this.
             failure = earlier._replace(message=f"{earlier.message}\n{failure.message}")
         self.steps[-1].failure = self._moved(failure)
-
-    def _with_redacted(self, lines: list[Line]) -> list[Line]:
-        """Return some output with `Line.redacted`, which is what a report, a baseline or an ``--ignore`` may quote."""
-        text = "\n".join(line.text for line in lines)
-        data = "".join([text, *(line.exception for line in lines)]).encode(errors="replace")
-        hide = self.run.cluster.monitor.redactor().for_data(data, keeps_lines=True) if lines else None
-        if hide is None:
-            return lines
-        texts = hide(text).split("\n")  # A value can span several lines.
-        # An exception has only the first line of such a value, so it is read again from the redacted text.
-        # If its frames have been dropped, that would give an unrelated line, which has no origin.
-        exceptions = {(found.line, bool(found.origin)): found.text for found in logged_exceptions(texts)}
-        result = []
-        for index, line in enumerate(lines):
-            exception = line.exception and exceptions.get((index, bool(line.origin)), hide(line.exception))
-            result.append(line._replace(redacted=line._replace(text=texts[index], exception=exception)))
-        return result
 
     def _is_own(self, seconds: float, namespace: str) -> bool:
         """Return whether something that happened at a time and in a namespace belongs to the current step."""

@@ -13,6 +13,7 @@ from multiprocessing.connection import Connection
 from typing import NamedTuple
 
 from crdkit.apiserver.process import tune_gc
+from crdkit.apiserver.trace import secrets
 from crdkit.explore.runs import external_changes, faults, procedures
 from crdkit.explore.runs.attempt import Attempt, SoleAttempt, StepFailed
 from crdkit.explore.runs.cluster import Cluster
@@ -61,6 +62,21 @@ class JobEnded(NamedTuple):
 Message = Question | Transcript | JobEnded
 
 
+class Inbox:
+    """Receives the messages of workers. While it exists, this process's reports hide the secrets of their servers."""
+
+    def __init__(self) -> None:
+        self._values = secrets.SecretValues()
+
+    def receive(self, connection: Connection) -> Message:
+        """Return the next message. Raises `EOFError` or `ConnectionError` if the worker has died."""
+        received: tuple[Message, set[tuple[str, str]]] = connection.recv()
+        message, values = received
+        self._values.add_exported(values)
+        self._values.publish()
+        return message
+
+
 def main(connection: Connection, setup: Setup, environment: dict[str, str], directory: str) -> None:
     """Perform the jobs that arrive over a connection, until it is closed. Temporary files go into ``directory``."""
     tempfile.tempdir = directory
@@ -75,7 +91,7 @@ def main(connection: Connection, setup: Setup, environment: dict[str, str], dire
     with suppress(EOFError, ConnectionError), ExitStack() as cleanup:
         worker = Worker(connection, setup, cleanup)
         while True:
-            connection.send(worker.perform(connection.recv()))
+            worker.send(worker.perform(connection.recv()))
 
 
 class Worker:
@@ -87,16 +103,23 @@ class Worker:
         self._cleanup = cleanup
         self._idle: list[Cluster] = []
         self._is_replay = False
+        self._sent: set[tuple[str, str]] = set()
+
+    def send(self, message: Message) -> None:
+        """Send a message to an `Inbox`, with the values of Secrets that it may quote and earlier ones have not had."""
+        values = set().union(*(values.exported() for values in secrets.published())) - self._sent
+        self._sent |= values
+        self._connection.send((message, values))
 
     def ask(self, transcripts: Sequence[Transcript]) -> Collection[str]:
         """Return the IDs of the histories whose step may end."""
-        self._connection.send(Question(transcripts))
+        self.send(Question(transcripts))
         may_end: Collection[str] = self._connection.recv()
         return may_end
 
     def deliver(self, attempt: Attempt, error: str = "") -> None:
         """Send the transcript of a finished attempt."""
-        self._connection.send(replace(attempt.finished_transcript(is_replay=self._is_replay), error=error))
+        self.send(replace(attempt.finished_transcript(is_replay=self._is_replay), error=error))
 
     def perform(self, job: Job) -> JobEnded:
         """Perform a job, and deliver its transcripts. Raises `EOFError` or `ConnectionError` without an explorer."""

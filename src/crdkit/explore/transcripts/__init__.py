@@ -6,7 +6,7 @@ has all transcripts. Users get only the `Recording` of a run, which is the serve
 
 The other modules read this data for both runs and verdicts. `keys` identifies objects. `fields` *flattens* an object
 into paths and values, such as ``spec.ports[http].port`` and ``80``. `output` and `stack_traces` find errors in the
-operator's log, `secrets` decodes Secrets, and `ignore` matches the user's ``--ignore``.
+operator's log, `cutting` shortens them, `secrets` decodes Secrets, and `ignore` matches the user's ``--ignore``.
 
 Nothing here starts a program, or decides whether the operator is right.
 """

@@ -8,7 +8,8 @@ from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from typing import Final
 
-from crdkit.apiserver.trace.secrets import PLACEHOLDER
+from crdkit.apiserver.trace.secrets import PLACEHOLDER, redactor_for_process
+from crdkit.explore.transcripts.stack_traces import logged_exceptions
 from crdkit.explore.transcripts.transcript import Failure, Line
 
 _ERROR_LEVEL: Final = re.compile(
@@ -39,9 +40,31 @@ def is_panic(text: str) -> bool:
     return any(marker in text for marker in _PANICS)
 
 
+def with_quoted(lines: list[Line]) -> list[Line]:
+    """Return some output with `Line.quoted`, in which the secrets of this process's servers are hidden."""
+    hide = redactor_for_process(has_digests=False).text
+    original = "\n".join(line.text for line in lines)
+    texts = hide(original, keeps_lines=True).split("\n")  # A value can span several lines.
+    if "\n".join(texts) == original and all(hide(line.exception) == line.exception for line in lines):
+        return lines
+    # An exception has only the first line of such a value, so it is read again from the text without secrets.
+    # If its frames have been dropped, that would give an unrelated line, which has no origin.
+    exceptions = {(found.line, bool(found.origin)): found.text for found in logged_exceptions(texts)}
+    result = []
+    for index, line in enumerate(lines):
+        exception = line.exception and exceptions.get((index, bool(line.origin)), hide(line.exception))
+        result.append(line._replace(quoted=line._replace(text=texts[index], exception=exception)))
+    return result
+
+
+def as_pattern(text: str) -> str:
+    """Return a part of `Line.quoted` with a wildcard for each placeholder, so that it matches the original."""
+    return PLACEHOLDER.sub("*", text)
+
+
 def describe_line(line: Line) -> str:
     """Return the summary of a line of output, followed by the exception that it reports, without secrets."""
-    line = line.redacted or line
+    line = line.quoted or line
     summary = summarize(line.text)
     return summary if line.exception in summary else f"{summary} {line.exception}"
 
@@ -50,13 +73,6 @@ def is_webhook_failure(failure: Failure) -> bool:
     """Return whether a step has failed because a webhook has crashed or cannot be reached."""
     # kopf's webhooks reject with 500 by default, so the code alone does not show that a webhook is broken.
     return failure.code >= 500 and (_UNREACHABLE_WEBHOOK in failure.message or is_panic(failure.message))
-
-
-def cut(text: str, length: int = _MAX_SUMMARY_LENGTH) -> str:
-    """Return at most ``length`` characters of a text, up to a space or a quote. Half a secret could not be hidden."""
-    if len(text) <= length:
-        return text
-    return text[: max(0, *(text.rfind(separator, 0, length) for separator in ' "'))]
 
 
 def summarize(text: str) -> str:
@@ -95,7 +111,7 @@ def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
     for line in lines:
         text = line.text + line.exception
         if (line.exception or _ERROR_LEVEL.search(text)) and not any(conflict in text for conflict in _CONFLICTS):
-            shown = line.redacted or line  # A generated password differs in each run.
+            shown = line.quoted or line  # A generated password differs in each run.
             errors.setdefault(signature_of(shown.text) + signature_of(shown.exception), []).append(line)
     return errors
 

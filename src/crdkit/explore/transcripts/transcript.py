@@ -52,8 +52,8 @@ class Line(NamedTuple):
     """If the line reports a Go panic or an exception with a stack trace, the function that has caused it."""
     exception: str = ""
     """The type and the message of that exception."""
-    redacted: Line | None = None
-    """The line without secrets in its text and exception. Checks read the original, since a secret can be any word."""
+    quoted: Line | None = None
+    """The line as a report, a baseline or an ``--ignore`` may quote it, if that differs. Checks read the original."""
 
     def mentions(self, name: str) -> bool:
         """Return whether a name is in the line or in the message of its exception."""
@@ -191,8 +191,6 @@ class Transcript:
     """For a reference, the CRDs of the samples. Snapshots have only a hash of each schema."""
     cpu_seconds: float = 0
     """For a reference, the CPU time that the operator has used after its start."""
-    secrets: frozenset[str] = frozenset()
-    """The values that Secrets have had, which no report may show."""
     recordings: list[Recording] = field(default_factory=list)
     """If a report may refer to the run, the server's trace of it, and then that of the ``fresh`` run."""
 

@@ -247,7 +247,7 @@ def stack_traces(steps: Iterable[StepTranscript], ignore: Ignore) -> list[Differ
     found: dict[str, Difference] = {}
     for line in (line for step in steps for line in step.output):
         if (line.exception or is_panic(line.text)) and not ignore.matches_line(line):
-            difference = _stack_trace_difference(line.redacted or line)
+            difference = _stack_trace_difference(line.quoted or line)
             found.setdefault(difference.signature, difference)
     return list(found.values())
 

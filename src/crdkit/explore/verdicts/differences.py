@@ -15,7 +15,6 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath, Key, format_path
-from crdkit.apiserver.trace.secrets import redactor_of
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.checkers.report.findings import field_text
 from crdkit.explore.transcripts import keys
@@ -234,7 +233,7 @@ def object_differences(expected: State, actual: State) -> Iterator[Difference]:
             elif wanted is None:
                 yield Difference(DifferenceRule.EXTRA, key, "exists, but not in a fresh install")
             else:
-                yield from _field_differences(key, wanted, found, expected.secrets | actual.secrets)
+                yield from _field_differences(key, wanted, found)
 
 
 def _versions(key: ObjectKey, state: State, other: State) -> list[Fields]:
@@ -248,13 +247,13 @@ def _versions(key: ObjectKey, state: State, other: State) -> list[Fields]:
     return other.original(key)
 
 
-def _field_differences(key: ObjectKey, wanted: Fields, found: Fields, secrets: frozenset[str]) -> Iterator[Difference]:
+def _field_differences(key: ObjectKey, wanted: Fields, found: Fields) -> Iterator[Difference]:
     for path in changed_paths(wanted, found):
         expected = wanted.get(path)
         actual = found.get(path)
-        detail = contrast(actual, expected, secrets)
+        detail = contrast(actual, expected)
         if key.group_kind == keys.SECRET and path[0] == "data":  # A short value could not be hidden later.
-            detail = contrast(actual and "a hidden value", expected and "another hidden value", secrets)
+            detail = contrast(actual and "a hidden value", expected and "another hidden value")
         yield Difference(DifferenceRule.DIFFERENT, key, detail, path, expected, actual)
 
 
@@ -278,7 +277,7 @@ def merged_items(differences: Iterable[Difference], expected: State, actual: Sta
         )
         wanted = None if members[0].expected is None else f"{{{fields}}}"
         found = None if members[0].actual is None else f"{{{fields}}}"
-        detail = contrast(found, wanted, expected.secrets | actual.secrets)
+        detail = contrast(found, wanted)
         merged.append(members[0]._replace(detail=detail, path=item, expected=wanted, actual=found))
     return merged
 
@@ -299,12 +298,8 @@ def _absent_item(difference: Difference, state: State) -> FieldPath | None:
     return None
 
 
-def contrast(actual: str | None, expected: str | None, secrets: frozenset[str]) -> str:
+def contrast(actual: str | None, expected: str | None) -> str:
     """Return the text "A, but B in a fresh install". Long values are cut to the part around their first difference."""
-    if secrets and max(len(actual or ""), len(expected or "")) > _MAX_VALUE_LENGTH // 2:
-        hide = redactor_of(secrets).text  # A secret that has been cut could not be recognized later.
-        actual = actual and hide(actual)
-        expected = expected and hide(expected)
     pairs = zip(actual or "", expected or "", strict=False)
     same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
     start = same - _MAX_VALUE_LENGTH // 4 if same > _MAX_VALUE_LENGTH // 2 else 0

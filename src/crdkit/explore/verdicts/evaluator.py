@@ -18,7 +18,6 @@ from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.records import record
-from crdkit.apiserver.trace.secrets import redactor_of
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.transcripts.histories import Edit, History, ReferenceRun, TimeoutReference
 from crdkit.explore.transcripts.ignore import Ignore
@@ -129,11 +128,6 @@ class Evaluator:
         """The errors in crdkit itself that have left histories inconclusive."""
         self.revision = 0
         """A number that changes whenever earlier verdicts may have."""
-
-    def hide(self, text: str) -> str:
-        """Return a text with placeholders for the values that Secrets have had in any run, as in a trace file."""
-        values = frozenset().union(*(transcript.secrets for transcript in self.exploration.transcripts))
-        return redactor_of(values).text(text)
 
     def attempts(self, history_id: str) -> list[Transcript]:
         """Return the finished transcripts of a history."""

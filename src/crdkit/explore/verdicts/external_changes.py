@@ -126,7 +126,7 @@ class ExternalChangeComparison(Comparison):
             for path, value in self.actual.fields(key)[0].items():
                 expected = own_values.get((key.group_kind, path))
                 if expected and _mentions_any(value, samples) and not _mentions_any(value, copies):
-                    detail = contrast(value, expected, self.actual.secrets)
+                    detail = contrast(value, expected)
                     yield Difference(DifferenceRule.DIFFERENT, key, detail, path, expected, value)
 
     def _lacking_objects(self) -> Iterator[Difference]:

@@ -197,7 +197,7 @@ class Reference:
         Each object gets the highest number of deletions that any run has, so that a history is not blamed for replacing
         an object that some reference replaces too.
         """
-        states = [State(run.steps[index].snapshot, self.masks, run.secrets) for run in self.transcripts]
+        states = [State(run.steps[index].snapshot, self.masks) for run in self.transcripts]
         originals = {key_of(obj) for state in states for obj in state.snapshot.originals}
         for key in {key for state in states for key in state.keys} - originals:
             if len({len(state.objects.get(key, ())) for state in states}) > 1:

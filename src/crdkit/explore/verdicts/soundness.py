@@ -14,11 +14,11 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
-from crdkit.apiserver.trace.secrets import PLACEHOLDER, redactor_of
 from crdkit.checkers.comparison import show
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.keys import describe, key_of
+from crdkit.explore.transcripts.output import as_pattern
 from crdkit.explore.transcripts.requests import REPEATS, rejections
 from crdkit.explore.transcripts.transcript import StepTranscript, Transcript
 from crdkit.explore.verdicts import activity
@@ -68,7 +68,7 @@ def problems_of(transcript: Transcript, step: StepTranscript, ignore: Ignore) ->
     These are the `lacking_parts`, pods that do not run, a step or a handler that has failed, an object that never
     stops changing, and work that is unfinished. Unfinished work is final only once the step has timed out.
     """
-    state = State(step.snapshot, Masks(), transcript.secrets)
+    state = State(step.snapshot, Masks())
     problems = [*lacking_parts(transcript, step, ignore), *_failing_pods(step, state, ignore)]
     if step.failure:
         return [*problems, Problem(f"{step.title} failed: {step.failure.message}", is_final=True)]
@@ -135,7 +135,9 @@ def _failed_handlers(step: StepTranscript, state: State, ignore: Ignore) -> Iter
         if is_due and step.ended - line.seconds <= _SHORT_BACKOFF_SECONDS + 1:
             retry = None
         if (match := retry or _GAVE_UP.search(line.text)) and not ignore.matches_line(line):
-            pattern = PLACEHOLDER.sub("*", redactor_of(state.secrets).text(match[0]))
+            quoted = (line.quoted or line).text
+            # A word of the match can be the value of a Secret.
+            pattern = match[0] if match[0] in quoted else as_pattern(quoted[max(quoted.find("Handler '"), 0) :])
             remedy = f'If that is intended, pass --ignore "Log: *{pattern}*".'
             yield Problem(f"after {step.title}, kopf reports: {match[0]}. {remedy}", is_final=True, is_of_setup=False)
             return

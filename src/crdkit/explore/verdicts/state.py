@@ -120,9 +120,8 @@ class State:
     pattern, and an ``observedGeneration`` by whether it is current. So two runs can have equal objects.
     """
 
-    def __init__(self, snapshot: Snapshot, masks: Masks, secrets: frozenset[str] = frozenset()) -> None:
+    def __init__(self, snapshot: Snapshot, masks: Masks) -> None:
         self.snapshot = snapshot
-        self.secrets = secrets
         self.masks = masks
         self.objects: dict[ObjectKey, list[JsonObject]] = {}
         self.keys: set[ObjectKey] = set()
@@ -276,8 +275,8 @@ class TranscriptStates:
 
     def __init__(self, transcript: Transcript, masks: Masks) -> None:
         self.transcript = transcript
-        self.steps = [State(step.snapshot, masks, transcript.secrets) for step in transcript.steps]
-        self.fresh = State(transcript.fresh[-1].snapshot if transcript.fresh else Snapshot(), masks, transcript.secrets)
+        self.steps = [State(step.snapshot, masks) for step in transcript.steps]
+        self.fresh = State(transcript.fresh[-1].snapshot if transcript.fresh else Snapshot(), masks)
 
     def before(self, position: int) -> State:
         """Return the state before the step at a position in the transcript."""

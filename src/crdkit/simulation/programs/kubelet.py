@@ -310,8 +310,6 @@ class ProgramKubelet(PodKubelet):
         will_restart = container.restarts_after(1)
         context = Context(target, grace_period(pod), will_restart, self.clock, self.skip_delays, on_change, report)
         process = Process(launch, context)
-        if (trace := self.registry.trace) is not None:
-            process.output.hide_secrets = trace.secrets.hide
         # A file name has at most 255 bytes.
         self.logs.add(f"{namespace_of(pod)}_{name_of(pod)[-100:]}_{container.name}.log", process.output)
         if self.restarts.supervised is not None and container.restarts_after(0):

@@ -9,8 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from crdkit.apiserver.observability.trace_file import listed_secrets, read_unredacted
-from crdkit.apiserver.trace.secrets import redactor_of
+from crdkit.apiserver.observability.trace_export import Parts
 from crdkit.testing.traces import files, reading, summary
 
 MAX_SUMMARIZED_BYTES: Final = files.MAX_FILE_BYTES
@@ -18,7 +17,7 @@ MAX_SUMMARIZED_BYTES: Final = files.MAX_FILE_BYTES
 
 
 def conclude(parts: Sequence[Path], trace_file: Path | None, *, has_failed: bool) -> list[str]:
-    """Return the lines to print after a suite, given the unredacted trace from each of its servers.
+    """Return the lines to print after a suite, given the part of the trace from each of its servers.
 
     They are joined in ``trace_file``. Without one, those of a failed suite are joined in the cache directory.
     """
@@ -43,7 +42,7 @@ def _may_give_caveat(line: bytes) -> bool:
 
 
 def _explain(traces: _Parts, path: Path) -> list[str]:
-    """Join the unredacted traces of a failed suite at a path, and return their summary."""
+    """Join the parts of a failed suite's trace at a path, and return their summary."""
     summarized: list[reading.Section] = []
     size = 0
     footer = []
@@ -63,7 +62,7 @@ def _explain(traces: _Parts, path: Path) -> list[str]:
 
 
 class _Parts:
-    """Reads and saves the unredacted traces of a suite one at a time, and remembers what has failed."""
+    """Reads and saves the parts of a suite's trace one at a time, and remembers what has failed."""
 
     def __init__(self, paths: Sequence[Path], *, may_replace: bool) -> None:
         self._paths = paths
@@ -75,17 +74,16 @@ class _Parts:
     def read(
         self, is_needed: Callable[[bytes], bool] | None = None
     ) -> Iterator[tuple[list[bytes], list[reading.Section]]]:
-        """Yield the lines of each trace, also parsed, without the secrets of any server. Operators copy those."""
-        values: set[str] = set()
+        """Yield the finished lines of each part, also parsed."""
+        parts = Parts()
         readable = []
         for path in self._paths:
             with self._noting_error():
-                values |= listed_secrets(path)
+                parts.add(path)
                 readable.append(path)
-        redactor = redactor_of(frozenset(values))
         for path in readable:
             with self._noting_error():
-                lines = read_unredacted(path, redactor, is_needed)
+                lines = parts.read(path, is_needed)
                 yield lines, reading.parse(lines)
 
     @contextmanager

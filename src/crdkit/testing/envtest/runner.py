@@ -60,7 +60,7 @@ def run(
         log.finish()
         downloaded = assets.downloaded_versions(directory)
         status = child.wait()
-        # Joining large traces takes a while, and the unredacted ones must not stay behind.
+        # Joining large traces takes a while, and their private parts must not stay behind.
         for number in forwarded_signals():
             signal.signal(number, lambda received, _: sys.exit(128 + received))
         if log.server_started:

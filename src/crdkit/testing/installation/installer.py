@@ -14,7 +14,6 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.apimachinery.scheme.kinds import SECRET
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.public import Document, delete, identity, is_stored
 from crdkit.testing.backend import wait_for_programs
@@ -81,13 +80,13 @@ class Installer:
         has_webhook_servers: bool = False,
         exists: Callable[[Document], bool] | None = None,
     ) -> list[Step]:
-        """Return the result of `to_steps` for this server, whose trace learns the values of the Secrets.
+        """Return the result of `to_steps` for this server, whose trace is told of the objects.
 
-        A hook that fails can show a value before its Secret is applied.
+        A hook that fails can quote an object before that is applied.
         """
         for document in documents:
-            if self.registry.trace and document.value.get("kind") == SECRET.kind:
-                self.registry.trace.secrets.add_secret(document.value)
+            if self.registry.trace:
+                self.registry.trace.add_unstored(document.value.get("kind"), document.value)
         simulation = self.simulation
         return to_steps(
             documents,

@@ -11,9 +11,9 @@ from crdkit.apimachinery.meta.selectors.label_selectors import SelectorError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apiserver.trace.lines import ChangeLine, Line, ObjectId, Request
 from crdkit.testing.traces.facts import clock, listed, program_of
 from crdkit.testing.traces.index import Index
-from crdkit.testing.traces.reading import ChangeLine, Line, ObjectId, Request
 
 _MAX_CANDIDATES: Final = 500
 """How many of the latest objects of a resource are compared with a name."""

@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.apiserver.trace.lines import ChangeLine, Delivery, Line, ObjectId, Request, Wait
 from crdkit.testing.traces import absence, fields
 from crdkit.testing.traces.absence import Selection, path_of
 from crdkit.testing.traces.facts import (
@@ -30,7 +31,6 @@ from crdkit.testing.traces.facts import (
     without_values,
 )
 from crdkit.testing.traces.index import TIME, WRITE_VERBS, Index, changes_nothing
-from crdkit.testing.traces.reading import ChangeLine, Delivery, Line, ObjectId, Request, Wait
 from crdkit.testing.traces.waits import Period, is_edit_by
 
 _WRITES_OF_FIRST: Final = 5

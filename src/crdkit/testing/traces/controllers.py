@@ -9,9 +9,9 @@ from typing import Final
 
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.apiserver.trace.entries import Category
+from crdkit.apiserver.trace.lines import ChangeLine, Note
 from crdkit.testing.traces.facts import Finding, describe_subjects, subjects, times, without_values
 from crdkit.testing.traces.index import Index
-from crdkit.testing.traces.reading import ChangeLine, Note
 
 NOT_SIMULATED: Final = "not simulated"
 """The sort of the findings about what did not run or was assumed, although nothing is known to wait for it."""
@@ -66,7 +66,7 @@ def _consequences(history: Sequence[ChangeLine], index: Index) -> Iterator[str]:
         yield _NO_SIMULATION
     if index.section.controllers:
         return
-    if b'"ownerReferences"' in last.object_json:
+    if last.object_json.has(b'"ownerReferences"'):
         owners = [string_at(owner, "uid") for owner in items_at(last.object, "metadata", "ownerReferences")]
         if owners and index.deleted_uids.issuperset(owners):
             yield _NO_COLLECTOR

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
+from crdkit.apiserver.trace.lines import ChangeLine
 from crdkit.testing.traces.facts import Finding, Name, program_of, subjects, without_values
 from crdkit.testing.traces.index import Index
-from crdkit.testing.traces.reading import ChangeLine
 
 
 def warnings(index: Index) -> Iterator[Finding]:

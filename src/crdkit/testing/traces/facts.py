@@ -8,7 +8,7 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from crdkit.testing.traces.reading import MAX_SECONDS, Line, Request
+from crdkit.apiserver.trace.lines import MAX_SECONDS, Line, Request
 
 SERVICE_ACCOUNT: Final = "system:serviceaccount:"
 LINE_LENGTH: Final = 200

@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta.paths import METADATA, ROOT, Key
 from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.differences import Difference, differences
-from crdkit.testing.traces.reading import ChangeLine, Request
+from crdkit.apiserver.trace.lines import ChangeLine, Request
 
 _MAX_FIELDS: Final = 200
 _MAX_VALUE_LENGTH: Final = 60

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apiserver.directories import NoHomeDirectory, default_cache_directory
-from crdkit.apiserver.observability.trace_format import HEADER, SIGNATURE
+from crdkit.apiserver.trace.lines import HEADER, SIGNATURE
 from crdkit.system import own_files, streams
 
 KEPT_RUNS: Final = 20

@@ -15,9 +15,10 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apiserver.trace.entries import Category
+from crdkit.apiserver.trace.lines import ChangeLine, Line, Note, ObjectId, Request
 from crdkit.testing.traces import fields
 from crdkit.testing.traces.facts import Name
-from crdkit.testing.traces.reading import ChangeLine, Line, Note, ObjectId, Request, Section
+from crdkit.testing.traces.reading import Section
 
 WRITE_VERBS: Final = ("create", "update", "patch", "delete", "deletecollection")
 PERIODIC: Final = ("leases", "events")

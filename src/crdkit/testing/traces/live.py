@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
+from msgspec.structs import replace
+
 from crdkit.apimachinery.meta.offload import run_in_thread
-from crdkit.apimachinery.scheme.kinds import SECRET
-from crdkit.apiserver.observability.trace_file import end_line, section_lines
-from crdkit.apiserver.observability.trace_format import encode_line, object_line, redact_lines, shortened
+from crdkit.apiserver.observability.trace_export import Exporter
+from crdkit.apiserver.observability.trace_file import end_line
+from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.storage.types import Entry
 from crdkit.apiserver.trace.entries import AnyEntry, Category, ChangeEntry, Delivery, Note, RequestEntry, Subject, Wait
-from crdkit.apiserver.trace.secrets import Redactor
+from crdkit.apiserver.trace.lines import Log, ObjectJson, Unchanged
 from crdkit.apiserver.trace.trace import Excerpt
 from crdkit.testing.traces import reading, summary
 
@@ -31,16 +33,15 @@ _MAX_OBJECT_BYTES: Final = 8 * 1024 * 1024
 
 
 class Failure(NamedTuple):
-    """The ``place`` and the ``statement`` at which a test has failed, and the type and the message of its error."""
+    """The ``place`` and the ``statement`` at which a test has failed, and its error."""
 
     place: str
     statement: str
-    error_type: str
     message: str
 
 
 class Capture(NamedTuple):
-    """The ``lines`` of a section of a trace file, and the ``logs`` of programs by file name. Neither has secrets.
+    """The ``lines`` of a section of a trace file, and the ``logs`` of programs by file name.
 
     The ``closing_lines`` are those among the lines that are no entries of the trace: objects and logs.
     """
@@ -70,7 +71,7 @@ class LiveSection:
         self._server = server
         self._trace = server.trace
         self._simulation = simulation
-        self._description = settings.describe_section(title) | {"beginsLater": first_number is None}
+        self._start = replace(settings.start_line(title), begins_later=first_number is None)
         self.first_number = self._trace.next_number if first_number is None else first_number
         self._closing_messages: set[str] = set()
 
@@ -87,21 +88,18 @@ class LiveSection:
         The section of a test that ``has_failed`` also gets the objects that it concerns and has no change of.
         """
         excerpt = await self._excerpt()
-        redactor = self._trace.secrets.redactor()
+        exporter = Exporter(self._trace)
         outputs = self._simulation.logs() if self._simulation else {}
         stored = self._stored() if has_failed else []
-        description = self._description | {"failed": has_failed}
-        if failure:
-            has_secrets = self._trace.secrets.has_recent_secret or _has_request_for_secret(excerpt)
-            description["failure"] = _failure_text(failure, redactor, has_secrets=has_secrets)
 
         def encode() -> Capture:
-            logs = {name: _read_log(pieces, redactor) for name, pieces in outputs.items()}
-            objects = (object_line(entry, subject, redactor) for entry, subject in _unchanged(stored, excerpt))
-            closing_lines = [*redact_lines(objects, redactor), *_log_lines(logs)]
+            parts = (shortened(exporter.text(part), _MAX_TEXT_LENGTH) for part in failure or () if part)
+            start = replace(self._start, failed=has_failed, failure="\n".join(parts))
+            logs = {name: _read_log(pieces, exporter) for name, pieces in outputs.items()}
+            closing_lines = [*exporter.finish(line.encode() for line in _unchanged(stored, excerpt)), *_log_lines(logs)]
             if own_log:
-                closing_lines += _log_lines({own_name: _read_log(own_log, redactor)})
-            lines = [*section_lines(description, excerpt, redactor), *closing_lines, end_line()]
+                closing_lines += _log_lines({own_name: _read_log(own_log, exporter)})
+            lines = [*exporter.section(start, excerpt), *closing_lines, end_line()]
             return Capture(lines, closing_lines, {name: log.text.encode() for name, log in logs.items()})
 
         return await run_in_thread(encode)
@@ -133,7 +131,7 @@ class LiveSection:
         needed = Excerpt([kept for kept in entries if is_needed(kept.entry)], omitted)
         if not needed.entries:
             return []
-        return summary.caveats(reading.parse(section_lines(self._description, needed, self._trace.secrets.redactor())))
+        return summary.caveats(reading.parse(Exporter(self._trace).section(self._start, needed)))
 
     async def _excerpt(self) -> Excerpt:
         if self._simulation is not None:
@@ -152,7 +150,7 @@ class LiveSection:
         return [(info, registry.cache.list(prefix).entries) for prefix, info in infos.items() if prefix]
 
 
-def _unchanged(stored: _Stored, excerpt: Excerpt) -> Iterator[tuple[Entry, Subject]]:
+def _unchanged(stored: _Stored, excerpt: Excerpt) -> Iterator[Unchanged]:
     """Yield the objects without a change in an excerpt that can explain a failure, such as those of a fixture.
 
     These are the pods, the objects that are being deleted, and those of the resources that clients have asked for.
@@ -180,35 +178,25 @@ def _unchanged(stored: _Stored, excerpt: Excerpt) -> Iterator[tuple[Entry, Subje
         size += len(item.value)
         if size > _MAX_OBJECT_BYTES:
             return
-        yield item, Subject(info.kind, *info.split_key(item.key), info.group, info.plural)
-
-
-def _has_request_for_secret(excerpt: Excerpt) -> bool:
-    requests = (kept.entry for kept in excerpt.entries if isinstance(kept.entry, RequestEntry))
-    return any(request.info.resource == SECRET.plural for request in requests)
-
-
-def _failure_text(failure: Failure, redactor: Redactor, *, has_secrets: bool) -> str:
-    """Return the lines about a failure. A secret that pytest has abbreviated in a message cannot be recognized."""
-    parts = failure.place, failure.statement, failure.error_type if has_secrets else failure.message
-    return "\n".join(shortened(redactor.text(part), _MAX_TEXT_LENGTH) for part in parts if part)
+        subject = Subject(info.kind, *info.split_key(item.key), info.group, info.plural)
+        yield Unchanged(key=item.key, object_json=ObjectJson(item.value), **subject._asdict())
 
 
 class _Log(NamedTuple):
-    """A ``text`` without secrets, and the time at which each of its lines was completed."""
+    """The ``text`` of a log, and the time at which each of its lines was completed."""
 
     text: str
     times: Sequence[float]
 
 
-def _read_log(pieces: Pieces, redactor: Redactor) -> _Log:
+def _read_log(pieces: Pieces, exporter: Exporter) -> _Log:
     from crdkit.simulation.programs.containers.output import plain_text  # noqa: PLC0415 (start-up time)
 
     times = [round(time, 3) for time, data in pieces for _ in range(data.count(b"\n"))]
     if pieces and not pieces[-1][1].endswith(b"\n"):
         times.append(round(pieces[-1][0], 3))
     text = plain_text(b"".join(data for _, data in pieces))
-    return _Log(redactor.text(text, keeps_lines=True), times)
+    return _Log(exporter.text(text), times)
 
 
 def _log_lines(logs: Mapping[str, _Log]) -> Iterator[bytes]:
@@ -216,5 +204,4 @@ def _log_lines(logs: Mapping[str, _Log]) -> Iterator[bytes]:
     for name, log in logs.items():
         texts = log.text.split("\n")[: len(log.times)]
         kept = [shortened(text, _MAX_TEXT_LENGTH) for text in texts[-_MAX_LOG_LINES:]]
-        fields = {"name": name, "times": log.times[-_MAX_LOG_LINES:], "lines": kept, "omitted": len(texts) - len(kept)}
-        yield encode_line({"type": "log", **fields})
+        yield Log(name=name, times=log.times[-_MAX_LOG_LINES:], lines=kept, omitted=len(texts) - len(kept)).encode()

@@ -14,6 +14,7 @@ from functools import partial
 from typing import Final
 
 from crdkit.apimachinery.meta import storage_errors
+from crdkit.apiserver.trace.lines import Request
 from crdkit.testing.traces import absence, fields
 from crdkit.testing.traces.facts import (
     SERVICE_ACCOUNT,
@@ -26,7 +27,6 @@ from crdkit.testing.traces.facts import (
     without_values,
 )
 from crdkit.testing.traces.index import TIME, Index
-from crdkit.testing.traces.reading import Request
 
 _INVALID: Final = re.compile(r'\S+ "[^"]*" is invalid: ')
 """Matches the beginning of a message that only repeats the name of the object."""

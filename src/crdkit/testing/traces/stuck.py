@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
+from crdkit.apiserver.trace.lines import ChangeLine
 from crdkit.testing.traces.facts import Finding, Name, action_of, describe_subjects, program_of, without_values
 from crdkit.testing.traces.index import Index
-from crdkit.testing.traces.reading import ChangeLine
 
 _STARTING_SECONDS: Final = 3.0
 """How long a pod may be starting without any fault, before it is listed."""
@@ -42,7 +42,7 @@ def terminating(index: Index) -> Iterator[Finding]:
     """Yield each finalizer that a deleted object still has at the end of a section."""
     end = index.section.end
     for last in index.last_states():
-        if b'"deletionTimestamp"' not in last.object_json or not _is_terminating(last.object):
+        if not last.object_json.has(b'"deletionTimestamp"') or not _is_terminating(last.object):
             continue
         latest_first = index.histories.get(last.object_id, [])[::-1]
         deletion = next((change for change in latest_first if not _is_terminating(change.previous)), None)

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apiserver.trace.entries import Category
+from crdkit.apiserver.trace.lines import Note, Request
 from crdkit.checkers.public import escaping
 from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
 from crdkit.testing.traces.controllers import NOT_SIMULATED
@@ -27,7 +28,7 @@ from crdkit.testing.traces.facts import (
     program_of,
 )
 from crdkit.testing.traces.index import Index
-from crdkit.testing.traces.reading import Note, Request, Section, paused_garbage_collection
+from crdkit.testing.traces.reading import Section, paused_garbage_collection
 from crdkit.testing.traces.waits import Period
 
 TITLE: Final = "what the API server saw"

@@ -14,9 +14,10 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.trace.entries import Origin
+from crdkit.apiserver.trace.lines import ChangeLine, Delivery, Request, Wait
 from crdkit.testing.traces.facts import SERVICE_ACCOUNT
 from crdkit.testing.traces.index import PERIODIC, TIME, Index
-from crdkit.testing.traces.reading import ChangeLine, Delivery, Request, Section, Wait
+from crdkit.testing.traces.reading import Section
 
 _MIN_READS: Final = 3
 _MIN_SECONDS: Final = 0.8

@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apiserver.trace.lines import ChangeLine, Request
 from crdkit.testing.traces import fields
 from crdkit.testing.traces.facts import (
     TEXT_LENGTH,
@@ -20,7 +21,6 @@ from crdkit.testing.traces.facts import (
     without_values,
 )
 from crdkit.testing.traces.index import PERIODIC, TIME, Index, changes_nothing
-from crdkit.testing.traces.reading import ChangeLine, Request
 
 _MIN_UPDATES: Final = 10
 """How many updates the objects of one kind must have together."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import time
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from itertools import islice
 from typing import Final
 
@@ -16,8 +16,6 @@ MAX_LOG_BYTES: Final = 10 * 1024 * 1024
 MAX_FINISHED_BYTES: Final = 20 * 1024 * 1024
 """How much is kept for all programs that have exited. Beyond that, the oldest keep only `TAIL_BYTES`."""
 TAIL_BYTES: Final = 4096
-SEARCHED_BYTES: Final = 64 * 1024
-"""How much of the end of a text is searched for secrets before it is cut."""
 _MAX_LOGGED_RUNS: Final = 200
 _ENTRY_BYTES: Final = 200
 """The memory that an entry takes apart from its text."""
@@ -39,8 +37,6 @@ class Output:
         """When each entry was written. Its own time is that of the simulated clock, which a test can advance."""
         self._count = 0
         self.size = 0
-        self.hide_secrets: Callable[[str], str] = str
-        """Is applied to the text for a report, before that is cut. A part of a secret could not be recognized."""
 
     def append(self, text: bytes, now: float) -> None:
         """Add text that the program has written at a time in Unix seconds."""
@@ -77,20 +73,17 @@ class Output:
 
     def last_lines(self, count: int = 15) -> list[str]:
         """Return the last lines, for a report."""
-        return self.hide_secrets(plain_text(self.tail(SEARCHED_BYTES)))[-TAIL_BYTES:].splitlines()[-count:]
+        return plain_text(self._marked_tail()).splitlines()[-count:]
 
-    def safe_end(self, whole: bytes, size: int) -> bytes:
-        """Return the last ``size`` bytes of a text. If they would begin within a secret, its secrets are hidden."""
-        end = whole[-size:]
-        hidden = self.hide_secrets(whole.decode(errors="ignore"))
-        if hidden.endswith(self.hide_secrets(end.decode(errors="ignore"))):
-            return end
-        return hidden.encode()[-size:]
+    def _marked_tail(self) -> bytes:
+        """Return the last `TAIL_BYTES`, with an ellipsis if they begin within a line."""
+        tail = self.tail(TAIL_BYTES + 1)
+        return tail if len(tail) <= TAIL_BYTES else tail[1:] if tail.startswith(b"\n") else b"..." + tail[4:]
 
     def keep_only_tail(self) -> None:
         """Discard all but the last `TAIL_BYTES`."""
         if self._entries:
-            tail = self.safe_end(self.tail(SEARCHED_BYTES), TAIL_BYTES)
+            tail = self._marked_tail()
             self._entries = deque([self._entries[-1]._replace(text=tail)])
             self._real_times = deque([self._real_times[-1]])
             self.size = len(self._entries[0].text) + _ENTRY_BYTES

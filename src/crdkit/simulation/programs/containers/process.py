@@ -22,7 +22,7 @@ from crdkit.simulation.kubelet.events import PodEvent
 from crdkit.simulation.kubelet.script import ExecSession
 from crdkit.simulation.programs.containers import actions
 from crdkit.simulation.programs.containers.commands import run_command
-from crdkit.simulation.programs.containers.output import SEARCHED_BYTES, Output
+from crdkit.simulation.programs.containers.output import Output
 from crdkit.simulation.programs.containers.probes import Prober
 from crdkit.simulation.supervision import pipes
 from crdkit.simulation.supervision.runtime import KILLED, RunningContainer
@@ -213,10 +213,9 @@ class Process:
         return await program.wait()
 
     def _termination_message(self, launch: Launch, exit_code: int) -> str:
-        message = self.output.safe_end(launch.read_termination_message(), _MAX_TERMINATION_MESSAGE_BYTES)
+        message = launch.read_termination_message()[-_MAX_TERMINATION_MESSAGE_BYTES:]
         if not message and exit_code and self.container.get("terminationMessagePolicy") == "FallbackToLogsOnError":
-            last_lines = self.output.tail(2048).splitlines(keepends=True)[-80:]
-            message = self.output.safe_end(self.output.tail(SEARCHED_BYTES), sum(map(len, last_lines)))
+            message = b"".join(self.output.tail(2048).splitlines(keepends=True)[-80:])
         return message.decode(errors="replace")
 
     def _start_helper(self, work: Coroutine[Any, Any, object]) -> asyncio.Task[object]:

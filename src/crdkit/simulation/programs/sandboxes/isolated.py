@@ -15,7 +15,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver import directories
-from crdkit.simulation.programs.containers.output import SEARCHED_BYTES
+from crdkit.simulation.programs.containers.output import TAIL_BYTES
 from crdkit.simulation.programs.containers.process import Launch
 from crdkit.simulation.programs.network import resolver_files
 from crdkit.simulation.programs.network.node import Node
@@ -165,6 +165,6 @@ def _termination_path(container: JsonObject) -> str:
 def _read_message(path: Path) -> bytes:
     """Return the end of a termination log."""
     with suppress(OSError), path.open("rb") as file:  # A program may have changed its permissions.
-        file.seek(max(0, path.stat().st_size - SEARCHED_BYTES))
-        return file.read(SEARCHED_BYTES)
+        file.seek(max(0, path.stat().st_size - TAIL_BYTES))
+        return file.read(TAIL_BYTES)
     return b""

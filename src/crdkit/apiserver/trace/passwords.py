@@ -1,0 +1,101 @@
+"""Finds the passwords in a longer text, such as a URL, a JSON document or a configuration file.
+
+A part of the text is a password if its place says so, or if it looks generated.
+"""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Iterator
+from itertools import islice
+from typing import Final
+from urllib.parse import unquote
+
+from crdkit.apimachinery.gocompat import json
+
+_MIN_GENERATED: Final = 8
+"""The number of letters and digits below which a random text cannot be told from an abbreviation."""
+_MIN_IRREGULARITY: Final = 0.25
+"""The share of a generated text's characters that are symbols or begin a new word. About half of random ones do."""
+_SAMPLE_LENGTH: Final = 200
+_MAX_KEYS: Final = 1000
+_MAX_DEPTH: Final = 2
+"""How many levels of quoting are undone, as for a JSON document in a string of another."""
+
+_KEY: Final = r"(?i:pass(?:word|wd|phrase)?|pwd|secret|token|(?:api|access|private|secret)[-_.]?key)"
+_PASSWORD_KEY: Final = re.compile(rf"{_KEY}\Z")
+_QUOTED: Final = r"""(?<!\\)"(?>[^"\\\n]|\\.){0,5000}+"|'(?>[^'\n]|''){0,5000}+'"""
+_AFTER_KEY: Final = re.compile(rf"""{_KEY}["']?[ \t]*+[=:>][ \t]*+(?=([^\r\n]{{1,1000}}))""")
+_UNQUOTED_END: Final = re.compile(r"[\s;&,]|</")
+_AFTER_STRING: Final = re.compile(r"\s*+(?:$|[,;}\]#]\s*+(?:$|[\"'},\]]|\w++[=:]))|\s++\w")
+"""Matches what follows a quoted value. Otherwise the quotes are a part of the password."""
+_IN_URL: Final = re.compile(r"""(?:://|(?<![^\s"'=]))[\w.%-]{0,100}+:(?!//)(\S{1,1000})@""")
+"""Matches the password in ``postgres://app:PASSWORD@db``, and in ``app:PASSWORD@tcp(db)``."""
+_STRING: Final = re.compile(_QUOTED)
+_LINE_VALUE: Final = re.compile(r"^(?:[\w .\t-]{0,100}+[=:][ \t]*+)?(\S++)[ \t\r]*+$", re.MULTILINE)
+_WORD: Final = re.compile(r"""[A-Za-z0-9+/]{60,}+=*+|[^\s"'=:,;&@/?<>(){}\[\]\\]{8,}+""")
+_CERTIFICATE: Final = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]*+")
+
+_API_VERSION: Final = re.compile(r"v\d(?:alpha|beta)\d")
+_RUN: Final = re.compile(r"[A-Za-z0-9]++")
+_SYLLABLE: Final = re.compile(r"[A-Z]?[a-z]++|[A-Z]+(?![a-z])|[0-9]++")
+_SYMBOL: Final = re.compile(r"[^A-Za-z0-9_./:-]", re.ASCII)
+_UNPRONOUNCEABLE: Final = re.compile(r"[^aeiouy\W_A-Z0-9]{6}|[^AEIOUY\W_a-z0-9]{7}|[0-9][A-Za-z]++[0-9]", re.ASCII)
+
+
+def is_password_key(key: str) -> bool:
+    """Return whether the name of a setting says that its value is a password, as ``DB_PASSWORD`` does."""
+    return _PASSWORD_KEY.search(key[-20:]) is not None
+
+
+def looks_generated(text: str) -> bool:
+    """Return whether a text is made of random characters, and not of words, numbers and the punctuation of names."""
+    sample = _API_VERSION.sub("version", text[:_SAMPLE_LENGTH])
+    runs = _RUN.findall(sample)
+    if sum(map(len, runs)) < _MIN_GENERATED:
+        return False
+    irregular = len(_SYLLABLE.findall(sample)) - len(runs) + len(_SYMBOL.findall(sample))
+    if irregular >= _MIN_IRREGULARITY * len(sample):
+        return True
+    return any(len(run) >= _MIN_GENERATED and _UNPRONOUNCEABLE.search(run) for run in runs)
+
+
+def passwords_in(text: str) -> list[str]:
+    """Return the parts of a text that may be passwords, beginning with those whose place says so."""
+    texts = list(_with_strings(_CERTIFICATE.sub("", text), _MAX_DEPTH))
+    placed = (password for part in texts for password in _by_place(part))
+    words = (word for part in texts for pattern in (_LINE_VALUE, _WORD) for word in pattern.findall(part))
+    return list(dict.fromkeys([*placed, *filter(looks_generated, dict.fromkeys(map(_unquoted, words)))]))
+
+
+def _with_strings(text: str, depth: int) -> Iterator[str]:
+    """Yield a text, and the content of each quoted string in it."""
+    yield text
+    for string in dict.fromkeys(_STRING.findall(text)) if depth else ():
+        yield from _with_strings(_unquoted(string), depth - 1)
+
+
+def _by_place(text: str) -> Iterator[str]:
+    for password in _IN_URL.findall(text) if "@" in text else ():
+        yield from (password, unquote(password))
+    for rest in (match[1] for match in islice(_AFTER_KEY.finditer(text), _MAX_KEYS)):
+        if quoted := _STRING.match(rest):
+            yield _unquoted(quoted[0])
+            if _AFTER_STRING.match(rest, quoted.end()):
+                continue
+        # The format is unknown, so the value can end with the line, with an XML element or at a separator.
+        first = _UNQUOTED_END.split(rest, maxsplit=1)[0]
+        yield from (rest.strip(), html.unescape(rest.partition("</")[0]).strip(), first, unquote(first))
+
+
+def _unquoted(text: str) -> str:
+    """Return the content of a string in double or single quotes, and any other text as it is."""
+    if not _STRING.fullmatch(text):
+        return text
+    if text.startswith('"') and "\\" in text:
+        try:
+            return str(json.decode(text.encode(errors="replace")))
+        except ValueError:  # It has an escape that only YAML or a shell knows.
+            return text[1:-1]
+    return text[1:-1]

@@ -1,0 +1,226 @@
+"""The one rule finds a password however it is embedded, quoted or cut, and leaves the rest of a text readable."""
+
+from __future__ import annotations
+
+import base64
+import gc
+import html
+import json
+import pprint
+import random
+import shlex
+import string
+from collections.abc import Callable
+from typing import Final
+from urllib.parse import quote, quote_plus
+from xml.sax.saxutils import escape, quoteattr
+
+import pytest
+import re2
+import yaml
+
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.gocompat import json as go_json
+from crdkit.apiserver.trace.secrets import PLACEHOLDER, SecretValues
+
+ALPHANUMERIC: Final = string.ascii_letters + string.digits
+ALPHABETS: Final = (
+    ALPHANUMERIC,
+    string.ascii_lowercase + string.digits,
+    "0123456789abcdef",
+    ALPHANUMERIC + "+/",
+    ALPHANUMERIC + string.punctuation,
+    ALPHANUMERIC + "&<>'\"\\%$ éп" * 3,
+)
+CONTAINERS: Final[dict[str, Callable[[str], str]]] = {
+    "alone": lambda password: password,
+    "URL": lambda password: f"postgres://app:{quote(password, safe='')}@orders-db:5432/orders?sslmode=require",
+    "JSON": lambda password: json.dumps({"user": "app", "password": password, "port": 5432}),
+    "lines": lambda password: f"DB_USER=app\nDB_PASSWORD={password}\nDB_HOST=orders-db\n",
+}
+QUOTINGS: Final[dict[str, Callable[[str], str]]] = {
+    "none": lambda text: text,
+    "Python": repr,
+    "Python ascii": ascii,
+    "Python bytes": lambda text: repr(text.encode()),
+    "Python JSON": json.dumps,
+    "pprint": lambda text: pprint.pformat({"value": text}, width=40),
+    "Go %q": fmt.quote,
+    "Go JSON": lambda text: go_json.escape_html(go_json.encode(text)).decode(),
+    "YAML": lambda text: yaml.safe_dump({"value": text}, width=30),
+    "YAML single": lambda text: yaml.safe_dump(text, default_style="'", allow_unicode=True),
+    "YAML double": lambda text: yaml.safe_dump(text, default_style='"'),
+    "XML": escape,
+    "XML attribute": quoteattr,
+    "HTML": html.escape,
+    "shell": shlex.quote,
+    "shell backslashes": lambda text: "".join(char if char.isalnum() else f"\\{char}" for char in text),
+    "query": quote_plus,
+}
+ENCODINGS: Final[dict[str, Callable[[bytes], str]]] = {
+    "base64": lambda data: base64.b64encode(data).decode(),
+    "Basic ab": lambda data: base64.b64encode(b"ab:" + data).decode(),
+    "Basic app": lambda data: base64.b64encode(b"app:" + data).decode(),
+    "Basic root": lambda data: base64.urlsafe_b64encode(b"root:" + data + b"\n").decode(),
+    "Go %v": lambda data: f"[{' '.join(map(str, data))}]",
+    "Go %#v": lambda data: f"[]byte{{{', '.join(map(hex, data))}}}",
+}
+CONFIGURATION: Final = """\
+apiVersion: v1beta1
+kind: ClusterRoleBinding
+metadata: {name: orders-db-0, namespace: production-east, creationTimestamp: "2027-01-05T10:00:00Z"}
+server: https://prometheus.monitoring.svc.cluster.local:9090/api/v1/write
+image: ghcr.io/example/orders-service:1.24.3
+passwordFile: /etc/credentials/password.txt
+password_encryption: scram-sha-256
+charset: utf8mb4_general_ci
+maxOpenConnections: 100
+timeToLive: 30s
+healthcheck: lightweight
+client_id: Zr8kQ2vXw9LpT4mN
+"""
+
+
+def known(*values: str) -> SecretValues:
+    result = SecretValues()
+    result.add_secret({"stringData": {f"key{number}": value for number, value in enumerate(values)}})
+    return result
+
+
+def starred(values: SecretValues, text: str) -> str:
+    return PLACEHOLDER.sub("•", values.redactor().text(text))
+
+
+def survivors(copy: str, hidden: str, frame: str) -> list[str]:
+    """Return the series of three letters or digits of a copy that are still there, and are not from its frame."""
+    triples = {copy[index : index + 3] for index in range(len(copy) - 2)}
+    return sorted(triple for triple in triples if triple.isalnum() and triple in hidden and triple not in frame)
+
+
+@pytest.mark.parametrize("container", CONTAINERS)
+@pytest.mark.parametrize("seed", range(3))
+def test_no_generated_password_survives(container: str, seed: int) -> None:
+    rng = random.Random(f"{container} {seed}")
+    for alphabet in ALPHABETS * 2:
+        password = "".join(rng.choices(alphabet, k=rng.randint(12, 40))).strip()
+        value = CONTAINERS[container](password)
+        values = known(value)
+        for name, quoting in QUOTINGS.items():
+            outer = rng.choice(list(QUOTINGS.values()))
+            for text in (f"login with {password} failed", f"login with {value} failed"):
+                for wrap in (lambda text: text, outer):
+                    hidden = starred(values, wrap(quoting(text)))
+                    frame = wrap(quoting("login with \n failed"))
+                    assert "•" in hidden, (name, password, hidden)
+                    assert survivors(password, hidden, frame) == [], (name, password, hidden)
+        for name, encoding in ENCODINGS.items():
+            copy = encoding(password.encode())
+            hidden = starred(values, copy)
+            assert len(hidden) <= 16, (name, password, hidden)
+
+
+@pytest.mark.parametrize("value", ["!@#$%^&*", "a!b@c#d$", "пароль", "10.0.0.1", "<&>'\"<&>", "密码密码", "[cluster]"])
+@pytest.mark.parametrize("quoting", QUOTINGS)
+def test_a_value_that_is_mostly_punctuation(value: str, quoting: str) -> None:
+    hidden = starred(known(value), QUOTINGS[quoting](f"first {value} last"))
+    assert hidden.count("•") == 1
+    assert not any(character.isalnum() for character in hidden.partition("first")[2].partition("•")[0].strip("\\ +"))
+    assert not set(hidden.partition("•")[2].partition("last")[0]) & set(value) - set("'\"")
+    ordinary = "a cluster of b, c and d at 10:00:01 & more!"
+    assert starred(known(value), ordinary) == ordinary
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "mysql://app:tulip-nine@db/orders",
+        "app:tulip-nine@tcp(db:3306)/orders",
+        "host=db password=tulip-nine dbname=orders",
+        "Server=db;Pwd=tulip-nine;Database=orders",
+        "jdbc:postgresql://db/orders?password=tulip-nine&ssl=true",
+        "default_user = app\ndefault_pass = tulip-nine\n",
+        "db:\n  password: 'tulip-nine'\n",
+        "<server><password>tulip-nine</password></server>",
+        json.dumps({"config": json.dumps({"apiKey": "tulip-nine"}), "url": "x"}),
+    ],
+)
+def test_a_password_is_known_by_its_place(value: str) -> None:
+    assert starred(known(value), "app cannot open orders with tulip-nine") == "app cannot open orders with •"
+
+
+def test_only_the_generated_part_of_a_configuration_file_is_hidden() -> None:
+    lines = CONFIGURATION.splitlines()
+    assert [starred(known(CONFIGURATION), line) for line in lines] == [*lines[:-1], "client_id: •"]
+    assert starred(known(CONFIGURATION), f"<{CONFIGURATION}>") == "<•\n>"
+
+
+def test_a_generated_name_of_an_object_stays_readable() -> None:
+    values = known("host=tenant-x7k2q9f4z8.default.svc\ntoken=Zr8kQ2vXw9LpT4mN")
+    values.add_name("tenant-x7k2q9f4z8")
+    assert starred(values, "tenant-x7k2q9f4z8.default.svc Zr8kQ2vXw9LpT4mN") == "tenant-x7k2q9f4z8.default.svc •"
+
+
+@pytest.mark.parametrize(("key", "expected"), [("provider", "uses rabbitmq"), ("password", "uses •")])
+def test_a_word_in_a_name_is_public_unless_it_is_a_password(key: str, expected: str) -> None:
+    values = SecretValues()
+    values.add_secret({"stringData": {key: "rabbitmq"}})
+    values.add_name("rabbitmq-system")
+    assert starred(values, "uses rabbitmq") == expected
+
+
+@pytest.mark.parametrize("value", ["correct-horse-battery-staple", "Zr8kQ2vXw9LpT4mNc5HjB7sD", CONFIGURATION.strip()])
+@pytest.mark.parametrize("length", [4, 7, 12, 14])
+@pytest.mark.parametrize("ellipsis", ["...", " ... ", "…"])
+def test_a_copy_that_was_shortened_is_hidden(value: str, length: int, ellipsis: str) -> None:
+    hidden = starred(known(value), f"got {value[:length]}{ellipsis}{value[-length:]}!")
+    assert [word for word in hidden.replace("•", " ").split() if any(map(str.isalnum, word))] == ["got"]
+
+
+def test_the_last_lines_of_a_file_and_of_an_unknown_key_are_hidden() -> None:
+    assert starred(known(CONFIGURATION), CONFIGURATION[205:]).count("\n") <= 1
+    line = "MIIEvQIBADANBgkqhkiG9w0BAQEFAASC"
+    assert starred(known(), f"| {line}\n| Dtu9\n| -----END PRIVATE KEY-----\npanic") == "| •\npanic"
+
+
+def test_each_of_many_similar_files_is_hidden_whole() -> None:
+    files = [CONFIGURATION.replace("100", f"tenant{number}") for number in range(300)]
+    values = known(*files)
+    assert {starred(values, file) for file in files} == {"•\n"}
+
+
+def test_copies_have_the_placeholder_of_their_value() -> None:
+    values = known("rose&tulip9")
+    copies = "rose&tulip9", "rose%26tulip9", "cm9zZSZ0dWxpcDk="
+    assert len({values.redactor().text(copy) for copy in copies}) == 1
+
+
+@pytest.mark.parametrize(
+    ("value", "unit"),
+    [
+        ("x" * 70 + "y", "x"),
+        ("a-" * 5000 + "b", "a-"),
+        ("aaaaaa-b", "\\aaaaaa"),
+        ("a b c d e f", "a\\n"),
+        ("!" * 40 + "?", "!"),
+        ("tulip-nine", "a..."),
+        ("tulip-nine", "1 "),
+    ],
+)
+def test_a_repetitive_text_does_not_stop_the_search(value: str, unit: str) -> None:
+    assert starred(known(value, "rose-tulip9"), unit * 20_000 + " then rose-tulip9").endswith("then •")
+
+
+def compiled_patterns() -> int:
+    gc.collect()
+    return sum(isinstance(item, re2._Regexp) for item in gc.get_objects())
+
+
+def test_the_patterns_for_forgotten_values_are_freed() -> None:
+    values = known("rose-tulip9")
+    before = compiled_patterns()
+    for number in range(20):
+        values.add_secret({"stringData": {"key": f"rose-tulip{number}"}})
+        assert starred(values, f"rose-tulip{number}") == "•"
+        values.mark()
+        values.forget_earlier()
+    assert compiled_patterns() <= before + 1  # That for the signs of tokens and keys stays.
