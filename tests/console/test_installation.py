@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
 from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.manifests.documents import Input, parse
+from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.report.progress import NO_PROGRESS
 from crdkit.console.installation import Installation
+from crdkit.console.watched_files import WatchedFiles
 from crdkit.testing import Server
 from crdkit.testing.server import backend_of
-from tests.support.checkers.crontabs import crontab, make_crd, schema, version
+from tests.support.checkers.crontabs import SPEC, crontab, make_crd, schema, version
 from tests.support.checkers.hooks import ACCOUNT, JOB, SECRET, hook
 from tests.support.checkers.manifests import placed
 from tests.support.checkers.repository import config_map
@@ -45,8 +50,51 @@ def test_only_changes_and_problems_are_applied_again(apiserver: Server) -> None:
     assert apiserver.get("CronTab", "a")["spec"]["replicas"] == 5
     files.save(placed("a.yaml", make_crd(version(openapi=schema(description="new"))), *values[1:]))
     stored = apiserver.get("CronTab", "a")
-    assert (stored["spec"]["replicas"], stored["metadata"]["finalizers"]) == (2, ["a.b/c"])
+    assert (stored["spec"]["replicas"], stored["metadata"]["finalizers"]) == (5, ["a.b/c"])
     assert apiserver.get("ConfigMap", "a")["data"] == {"a": "changed"}
+
+
+def test_an_object_with_a_warning_is_sent_again_only_for_a_field_that_its_crd_has_gained(apiserver: Server) -> None:
+    files = Files(apiserver)
+    obj = crontab(replicas=2, zone="a")
+    warnings = files.save(placed("a.yaml", make_crd(), obj))
+    apiserver.patch("CronTab", "a", {"spec": {"replicas": 5}})
+    assert files.save(placed("a.yaml", make_crd(version(openapi=schema(description="new"))), obj)) == warnings != []
+    assert apiserver.get("CronTab", "a")["spec"]["replicas"] == 5
+    spec = SPEC | {"properties": SPEC["properties"] | {"zone": {"type": "string"}}}
+    assert files.save(placed("a.yaml", make_crd(version(openapi=schema(spec))), obj)) == []
+    assert apiserver.get("CronTab", "a")["spec"]["zone"] == "a"
+
+
+def test_objects_survive_a_mistake_in_their_file(apiserver: Server) -> None:
+    files = Files(apiserver)
+    valid = placed("a.yaml", make_crd(), crontab(replicas=2))
+    files.save(valid)
+    apiserver.patch("CronTab", "a", {"spec": {"replicas": 5}})
+    invalid = placed("a.yaml", make_crd(scope="Wrong"), crontab(replicas=2))
+    for mistake in (list(parse(b"a: [", "a.yaml")), invalid, valid + placed("b.yaml", make_crd(scope="Cluster"))):
+        assert files.save(mistake) != []
+        assert files.save(valid) == []
+        assert apiserver.get("CronTab", "a")["spec"]["replicas"] == 5
+
+
+def test_a_crd_that_did_not_come_from_the_files_is_never_deleted(apiserver: Server) -> None:
+    apiserver.apply(make_crd())
+    uid = apiserver.get("CustomResourceDefinition", "crontabs.example.com")["metadata"]["uid"]
+    files = Files(apiserver)
+    assert files.save(placed("a.yaml", make_crd())) == []
+    assert "field is immutable" in files.save(placed("a.yaml", make_crd(scope="Cluster")))[0]
+    files.save([])
+    assert apiserver.get("CustomResourceDefinition", "crontabs.example.com")["metadata"]["uid"] == uid
+
+
+def test_a_file_is_not_read_while_an_editor_saves_it(tmp_path: Path) -> None:
+    (path := tmp_path / "a.yaml").write_text(json.dumps(make_crd()))
+    files = WatchedFiles([str(tmp_path)], ReadOptions(), NO_PROGRESS)
+    path.write_text("")
+    assert not files.refresh()
+    path.write_text(json.dumps(make_crd(scope="Cluster")))
+    assert [files.refresh() for _ in range(3)] == [False, True, False]
 
 
 def test_a_hook_that_needs_a_later_object_is_reported_until_it_is_fixed(apiserver: Server) -> None:

@@ -3,23 +3,39 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
 
+from crdkit.apiextensions.crd.model import CRD
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.registry import Registry
+from crdkit.checkers.dry_run.cluster import TargetCluster
+from crdkit.checkers.dry_run.crd import InternalCRD
+from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, Input, objects
-from crdkit.checkers.manifests.identity import ObjectKey, defined_kind, group_kind, object_key
+from crdkit.checkers.manifests.identity import ObjectKey, display_name, object_key
+from crdkit.checkers.manifests.origin import PLAIN, Origin
 from crdkit.checkers.public import hook_events, is_stored
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.validate.applier import Applier
+from crdkit.console.crd_removal import needs_replacement, remove_crd
 from crdkit.testing.installation.installer import Installer
 from crdkit.testing.installation.order import is_crd
 from crdkit.testing.installation.steps import Delete
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
+
+
+class _Applied(NamedTuple):
+    """A manifest that the server has accepted. For a custom resource, ``crd`` is its CRD at that time."""
+
+    document: Document
+    response: ValidationResult
+    crd: CRD | None
 
 
 class Installation:
@@ -31,9 +47,13 @@ class Installation:
     def __init__(self, registry: Registry, simulation: Simulation | None) -> None:
         self._registry = registry
         self._simulation = simulation
-        self._applier = Applier(registry, FieldValidation.WARN, webhooks=False)
-        self._applied: set[bytes] = set()
-        """The JSON text of each manifest that was applied without findings."""
+        self._cluster = TargetCluster(registry)
+        self._applied: dict[bytes, _Applied] = {}
+        """The accepted manifests that the files still have, by their JSON text."""
+        self._crds: dict[ObjectKey, Document] = {}
+        """The CRDs that came from the files. No others are ever deleted."""
+        self._finished_hooks: set[bytes] = set()
+        """The JSON text of each hook that had no error."""
         self._was_stored: dict[ObjectKey, bool] = {}
         """Whether each object existed before its first update. A hook cannot rely on what an update has created."""
         self.report = Report()
@@ -42,49 +62,102 @@ class Installation:
         """The manifest of each subject of those findings, unless it is malformed."""
 
     async def update(self, inputs: Sequence[Input]) -> None:
-        """Install the manifests that are new, have changed or had findings."""
-        self.report, _ = await self._applier.send([item for item in inputs if not isinstance(item.document, Document)])
+        """Install the manifests that are new, have changed or were rejected, and report the problems of all."""
+        applier = Applier(self._registry, FieldValidation.WARN, webhooks=False)  # An earlier one knows removed kinds.
+        applier.cluster = self._cluster
+        malformed = [item for item in inputs if not isinstance(item.document, Document)]
+        self.report, _ = await applier.send(malformed)
         self.documents = {}
-        self._applier.unusable_crds.clear()
         documents = list(objects(inputs))
-        outdated = self._outdated(documents)
-
-        async def send(batch: Sequence[Document]) -> list[JsonObject]:
-            return await self._send([document for document in batch if _content(document) in outdated])
-
-        installer = Installer(self._registry, self._simulation, send, self._fail)
         for document in documents:
             self._was_stored.setdefault(object_key(document.value), is_stored(self._registry, document))
-        steps = installer.steps(documents, exists=lambda document: self._was_stored[object_key(document.value)])
-        steps = [step for step in steps if not isinstance(step, Delete) or _content(step.hook) in outdated]
-        await installer.install(steps)
-        self._applied = set(map(_content, documents)) - set(map(_content, self.documents.values()))
+        await self._drop_outdated(documents, {item.file for item in malformed})
 
-    async def _send(self, documents: Sequence[Document]) -> list[JsonObject]:
-        report, _ = await self._applier.send([Input(document.file, document) for document in documents])
+        hooks = list(filter(hook_events, documents))
+        charts = {hook.origin for hook in hooks if _content(hook) not in self._finished_hooks}
+        installer = Installer(self._registry, self._simulation, partial(self._send, applier, charts), self._fail)
+        steps = installer.steps(documents, exists=lambda document: self._was_stored[object_key(document.value)])
+        await installer.install([step for step in steps if not isinstance(step, Delete) or step.hook.origin in charts])
+        errors = {finding.subject for finding in self.report.findings if finding.severity is Severity.ERROR}
+        failed = [document for subject, document in self.documents.items() if subject in errors]
+        self._finished_hooks = set(map(_content, hooks)) - set(map(_content, failed))
+
+    async def _drop_outdated(self, documents: Sequence[Document], malformed_files: set[str]) -> None:
+        """Forget the manifests that have changed or gone, and delete the CRDs that have gone or cannot be updated."""
+        keys, contents = {object_key(document.value) for document in documents}, set(map(_content, documents))
+
+        def is_unreadable(old: Document) -> bool:  # An error in any file may keep an overlay from being rendered.
+            is_affected = old.file in malformed_files or (bool(malformed_files) and old.origin != PLAIN)
+            return is_affected and object_key(old.value) not in keys
+
+        self._applied = {
+            content: old for content, old in self._applied.items() if content in contents or is_unreadable(old.document)
+        }
+        for key, crd in list(self._crds.items()):
+            if key not in keys and not is_unreadable(crd):
+                await self._remove_crd(self._crds.pop(key))
+        unchanged = {object_key(old.document.value) for old in self._applied.values()}
+        for crd in filter(is_crd, documents):
+            # Of two manifests for one CRD, the rejected one must not replace the other at every update.
+            is_changed = object_key(crd.value) in self._crds.keys() - unchanged
+            if is_changed and await needs_replacement(self._registry, crd.value):
+                await self._remove_crd(crd)
+
+    async def _remove_crd(self, crd: Document) -> None:
+        try:
+            await remove_crd(self._registry, crd.value)
+        except (StatusError, TimeoutError) as error:
+            cause = str(error) or "its finalizers have not finished"
+            self._fail(crd, f"the earlier {display_name(crd.value)} cannot be deleted: {cause}")
+
+    async def _send(self, applier: Applier, charts: set[Origin], documents: Sequence[Document]) -> list[JsonObject]:
+        """Report on all ``documents``, send those that need it, and return the objects that were stored."""
+        sent = set()
+
+        def known(number: int) -> ValidationResult | None:
+            response = self._known_response(documents[number], charts)
+            if response is None:
+                sent.add(number)
+            return response
+
+        report, responses = await applier.send([Input(document.file, document) for document in documents], known)
         self.report.findings += report.findings
         self.report.objects |= report.objects
         self.documents |= {finding.subject: documents[finding.subject.number] for finding in report.findings}
-        return list(report.objects.values())
+        stored = [subject for subject in report.objects if subject.number in sent]
+        for subject in stored:
+            document = documents[subject.number]
+            self._applied[_content(document)] = _Applied(document, responses[subject], self._crd_of(document))
+            if is_crd(document) and not self._was_stored[key := object_key(document.value)]:
+                self._crds[key] = document
+        return [report.objects[subject] for subject in stored]
+
+    def _known_response(self, document: Document, charts: set[Origin]) -> ValidationResult | None:
+        """Return what to report for a manifest that need not be sent, or else None.
+
+        The hooks of the ``charts`` run again. They may need or delete the other objects, so missing ones are sent too.
+        """
+        applied, crd = self._applied.get(_content(document)), self._crd_of(document)
+        if document.origin in charts and (hook_events(document) or not is_stored(self._registry, document)):
+            return None
+        if applied is None:
+            return None
+        if crd is None or applied.crd is None or crd.revision == applied.crd.revision:
+            return applied.response
+        if crd.uid != applied.crd.uid:  # The object was deleted with the earlier CRD.
+            return None
+        response = InternalCRD(crd, []).admit(document.value)
+        has_gained_field = not set(applied.response.unknown_paths) <= set(response.unknown_paths)
+        return None if response.accepted and has_gained_field else response
+
+    def _crd_of(self, document: Document) -> CRD | None:
+        resource = self._cluster.find(document.value)
+        return self._registry.crds.get(str(resource.info.group_resource)) if resource else None
 
     def _fail(self, document: Document, message: str) -> None:
         subject = Subject(document.file, len(self.report.findings))  # The message names the object.
         self.report.findings.append(Finding(subject, document.line(), Severity.ERROR, "", message))
         self.documents[subject] = document
-
-    def _outdated(self, documents: Sequence[Document]) -> set[bytes]:
-        """Return the content of the manifests to install.
-
-        Besides the changed ones, these are the custom resources of a changed CRD, and a whole chart with a changed
-        hook, since hooks may need or delete its other objects. CRDs are included because the applier needs their kinds.
-        """
-        changed = [document for document in documents if _content(document) not in self._applied]
-        kinds = {defined_kind(document.value) for document in changed if is_crd(document)}
-        charts = {document.origin for document in changed if hook_events(document)}
-        affected = [
-            item for item in documents if is_crd(item) or group_kind(item.value) in kinds or item.origin in charts
-        ]
-        return set(map(_content, (*changed, *affected)))
 
 
 def _content(document: Document) -> bytes:

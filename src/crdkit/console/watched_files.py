@@ -20,14 +20,22 @@ class WatchedFiles:
     def __init__(self, paths: Sequence[str], options: ReadOptions, progress: Progress) -> None:
         self._paths, self._options = paths, options
         self.manifests = Manifests()
-        self._read(self._snapshot(), progress)
+        self._polled = self._snapshot()
+        self._read(self._polled, progress)
         self._options = replace(options, jobs=1)  # The server has threads, so it cannot fork safely.
 
     def refresh(self) -> bool:
-        """Read the manifests again if a file has changed, and return whether one had. Raises `NoInput`."""
-        if documents.STDIN in self._paths or (current := self._snapshot()) == self._seen:
+        """Read the manifests again if a file has changed, and return whether they were read. Raises `NoInput`.
+
+        A change must last for two calls. While an editor saves a file, it may be missing or empty, which would delete
+        its CRDs.
+        """
+        if documents.STDIN in self._paths:
             return False
-        self._read(current, NO_PROGRESS)
+        previous, self._polled = self._polled, self._snapshot()
+        if self._polled == self._seen or self._polled != previous:
+            return False
+        self._read(self._polled, NO_PROGRESS)
         return True
 
     def _read(self, before: dict[str, tuple[int, int]], progress: Progress) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import copy
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -65,10 +65,13 @@ class Applier:
         other.unusable_crds = dict(self.unusable_crds)
         return other
 
-    async def send(self, inputs: Sequence[Input]) -> Outcome:
+    async def send(
+        self, inputs: Sequence[Input], known: Callable[[int], ValidationResult | None] = lambda _: None
+    ) -> Outcome:
         """Apply manifests in order, and report each one that was malformed, rejected, skipped or altered.
 
-        The ``number`` of a subject is an index into the ``inputs``.
+        The ``number`` of a subject is an index into the ``inputs``. If the response for a number is ``known``, it is
+        reported, and the manifest is not sent.
         """
         plan = Plan(inputs, (), CRDLibrary(), self._kube)
         self._kinds |= plan.kinds
@@ -80,7 +83,7 @@ class Applier:
             if cause := self._skip_reason(step):
                 self._skip(step, cause, report)
             else:
-                await self._send_one(step, outcome)
+                await self._send_one(step, outcome, known(step.subject.number))
         for step in plan.steps:  # Type checking needs the CRDs, which come after the policies.
             if step.key.group_kind == VALIDATING_POLICY and step.subject in report.objects:
                 for path, message in self.cluster.policy_mistakes(report.objects[step.subject]):
@@ -119,12 +122,13 @@ class Applier:
             report.findings.append(step.finding(path, f"{cause} ({hint})"))
         report.findings.append(step.finding(ROOT, f"not applied: {cause}"))
 
-    async def _send_one(self, step: Step, outcome: Outcome) -> None:
-        """Send a manifest, and add the response and its findings to ``outcome``."""
+    async def _send_one(self, step: Step, outcome: Outcome, known: ValidationResult | None) -> None:
+        """Send a manifest unless its response is ``known``, and add the response and its findings to ``outcome``."""
         report = outcome.report
         manifest = _without_owners(step.document.value)
         if resource := self.cluster.find(manifest):
-            result = await self.cluster.apply(resource, without_placeholder_ca(manifest), _DEPLOYER, dry_run=False)
+            sent = without_placeholder_ca(manifest)
+            result = known or await self.cluster.apply(resource, sent, _DEPLOYER, dry_run=False)
             outcome.responses[step.subject] = result
         else:
             result = unknown_kinds.not_served(manifest, self._kinds, self._kube)
