@@ -82,6 +82,12 @@ def test_status_is_validated_only_through_its_subresource() -> None:
     assert "no subresource" in str(write(**update, subresource="status", crd=CRD.replace("status: {}", "")))
 
 
+def test_old_object_in_a_version_that_is_not_served_has_its_unknown_fields_reported() -> None:
+    crd = CRD.replace("served: true\n      storage: false", "served: false\n      storage: false")
+    result = write(crd=crd, oldObject=OBJECT.replace("/v1", "/v1alpha1") + "  typo: 1")
+    assert summarize(result) == [(7, "warning", "spec.typo", 'unknown field "spec.typo"')]
+
+
 def test_object_of_another_kind_is_neither_defaulted_nor_updated() -> None:
     other = OBJECT.replace("Database", "Other")
     for result in (write(object=other), write(oldObject=other)):

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, STATUS, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
+from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.comparison import compare, removed_fields
 from crdkit.checkers.dry_run.crd import InternalCRD, NeedsWebhook
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -35,12 +37,15 @@ def dry_run(crd: InternalCRD, source: str, old_source: str, subresource: str, *,
         return _outcome([parse_finding(_OBJECT, document)])
     if isinstance(old, DocumentError):
         return _outcome([parse_finding(_OLD_OBJECT, old)])
+    old_findings = _old_object_findings(crd, old) if old else []
+    if any(finding.severity is Severity.ERROR for finding in old_findings):
+        return _outcome(old_findings)
     try:
         result = _write(crd, document, old, subresource)
     except ValueError as error:
         return _outcome([Finding(_OLD_OBJECT, 1, Severity.ERROR, "", str(error))])
     validation = FieldValidation.STRICT if strict else FieldValidation.WARN
-    findings = list(result_findings(document, _OBJECT, result, validation))
+    findings = [*result_findings(document, _OBJECT, result, validation), *old_findings]
     if old:
         findings += _ignored_changes(crd, document, old, subresource)
     was_decoded = result.accepted or (result.code == 422 and document.value["kind"] == crd.kind)
@@ -54,12 +59,40 @@ def _write(crd: InternalCRD, document: Document, old: Document | None, subresour
     """
     if subresource and (subresource != "status" or old is None):
         raise ValueError("only the status subresource can be updated, and that needs an old object")
-    if old and old.value.get("kind") != crd.kind:
-        raise ValueError(f"the old object's kind must be {crd.kind}")
     try:
         return crd.admit(document.value, old.value if old else None, subresource=subresource)
     except NeedsWebhook as error:
         raise ValueError(f"{error}, which the playground does not call") from error
+
+
+def _old_object_findings(crd: InternalCRD, old: Document) -> list[Finding]:
+    """Return errors if no server could have stored the old object of an update, and otherwise its faults as warnings.
+
+    An object may be older than the rules that reject it, which is the case that ratcheting is for.
+    """
+    api_versions = [version.api_version for version in crd.stored.versions]
+    for field, allowed in (("kind", [crd.kind]), ("apiVersion", api_versions)):
+        if old.value.get(field) not in allowed:
+            message = f"the old object's {field} must be {' or '.join(allowed)}"
+            return [Finding(_OLD_OBJECT, old.line(ROOT / field), Severity.ERROR, "", message)]
+    version = crd.stored.require_version(old.value["apiVersion"])
+    if not version.served:  # An object can remain in such a version, but cannot be written in it.
+        pruned = deep_copy(old.value)
+        version.compiled.prune(pruned)
+        unknown = ValidationResult(200, unknown_paths=list(removed_fields(old.value, pruned)))
+        return list(result_findings(old, _OLD_OBJECT, unknown, FieldValidation.WARN))
+    results = [crd.admit(old.value)]
+    if results[0].code == 400:
+        return list(result_findings(old, _OLD_OBJECT, results[0], FieldValidation.WARN))
+    if version.has_status and "status" in old.value:  # A create ignores the status.
+        without_status = {field: value for field, value in old.value.items() if field != "status"}
+        update = crd.admit(old.value, without_status, subresource="status")
+        results.append(replace(update, errors=[error for error in update.errors if error.path.is_within(STATUS)]))
+    findings = dict.fromkeys(finding for result in results for finding in result_findings(old, _OLD_OBJECT, result))
+    # A note says that rules were skipped, which is not true of the update.
+    return [
+        replace(finding, severity=Severity.WARNING) for finding in findings if finding.severity is not Severity.NOTE
+    ]
 
 
 def _ignored_changes(crd: InternalCRD, document: Document, old: Document, subresource: str) -> Iterator[Finding]:
@@ -78,9 +111,10 @@ def _ignored_changes(crd: InternalCRD, document: Document, old: Document, subres
 
 
 def _outcome(findings: Sequence[Finding]) -> JsonObject:
+    ordered = sorted(findings, key=lambda finding: (finding.subject.file, finding.line))
     return {
         "accepted": all(finding.severity is not Severity.ERROR for finding in findings),
-        "findings": [finding_json(finding) for finding in sorted(findings, key=lambda finding: finding.line)],
+        "findings": [finding_json(finding) for finding in ordered],
         "object": None,
         "defaulted": [],
         "pruned": [],
