@@ -91,13 +91,17 @@ def test_secret_values_are_hidden_until_revealed(page, visit, ui) -> None:
     def check_hidden(parameters: str, placeholder: str) -> None:
         visit(f"objects?resource=secrets&namespace=default&{parameters}")
         expect(page.get_by_role("main")).to_contain_text(f"password: {placeholder}")
-        assert [value for value in (old, new) if value in page.content()] == []
+        assert [value for value in (old, new, "old password", "new password") if value in page.content()] == []
 
     check_hidden("object=default/login", "(hidden)")
-    ui.patch(f"{DEFAULT}/secrets/login", data={"password": new})
+    ui.patch(f"{DEFAULT}/secrets/login", data={"password": new, "binary": "/w=="})
     check_hidden("object=default/login&tab=changes", "(hidden, changed)")
     page.get_by_label("Reveal values").check()
-    expect(page.get_by_role("article").first).to_contain_text(new)
+    expect(page.get_by_role("article").first).to_contain_text("+ password: new password")
+    page.get_by_role("tab", name="YAML").click()
+    expect(editor(page, "Object YAML")).to_contain_text("data: binary: /w==")
+    expect(page.locator(".cm-line.manager-0", has_text="password: new password")).to_be_visible()
+    page.get_by_role("tab", name="Changes").click()
     ui.api.delete(f"{DEFAULT}/secrets/login").raise_for_status()
     expect(page.get_by_role("article")).to_have_count(3)
     check_hidden("changes=all", "(hidden)")

@@ -134,7 +134,6 @@ def test_sign_in_as_a_restricted_user(page, ui) -> None:
     assert token not in str(page.context.storage_state())
 
     page.get_by_role("link", name="Objects").click()
-    expect(page.get_by_role("heading", name="Database")).to_be_visible()  # the CRD that the URL still names
     page.get_by_role("link", name="ConfigMap").click()
     expect(page.get_by_text('cannot list resource "configmaps"')).to_be_visible()
     expect(page.get_by_text("If you have access to one namespace")).to_be_visible()
@@ -156,7 +155,7 @@ def test_invalid_crd_is_fixed_in_the_playground(page, tmp_path) -> None:
         page.get_by_role("button", name="Minimal").click()
         expect(page.get_by_text("Create accepted")).to_be_visible()
     retype(page, "Object", "a: b")
-    expect(page.get_by_text("Cannot reach the server")).to_be_visible()
+    expect(page.get_by_text("This needs the server")).to_be_visible()
 
 
 @pytest.mark.parametrize(("theme", "width"), [("light", 1400), ("dark", 400)])

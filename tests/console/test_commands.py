@@ -43,11 +43,11 @@ def test_every_object_is_applied_or_reported(tmp_path) -> None:
         for location in ("6: warning", "9: error", "11: warning", "13: warning", "15: error"):
             assert f"mixed.yaml:{location}" in ui.output
         assert ui.api.get("/api/v1/namespaces/new/pods/exported").status_code == 200
-        for token, visible in ((ui.token, 5), (ui.viewer_token("viewer"), 0)):
-            assert (
-                len(ui.http.get("/console/session", headers=bearer(ui.sign_in(token))).json()["fileProblems"])
-                == visible
-            )
+        admin, viewer = (
+            ui.http.get("/console/session", headers=bearer(ui.sign_in(token))).json()["fileProblems"]
+            for token in (ui.token, ui.viewer_token("viewer"))
+        )
+        assert (len(admin), viewer) == (5, None)
 
 
 def test_browser_gets_its_own_link_and_exit_cleans_up(tmp_path) -> None:

@@ -14,6 +14,9 @@ export interface Schema extends JsonObject {
   enum?: unknown[];
   properties?: Record<string, Schema>;
   items?: Schema;
+  allOf?: Schema[];
+  anyOf?: Schema[];
+  oneOf?: Schema[];
   additionalProperties?: Schema | boolean;
   "x-kubernetes-validations"?: ({ rule: string } & JsonObject)[];
 }

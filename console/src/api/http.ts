@@ -60,6 +60,14 @@ export async function request<T>(path: string, options?: Options): Promise<T> {
   return parseJson(await (await send(path, options)).text());
 }
 
+/** Returns whether the server responds. This needs no session. */
+export function isReachable(): Promise<boolean> {
+  return fetch("/icon.svg", { method: "HEAD", cache: "no-store" }).then(
+    () => true,
+    () => false,
+  );
+}
+
 /** Yields the values of a response that has one JSON value per line. */
 export async function* jsonLines<T>(response: Response): AsyncGenerator<T> {
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();

@@ -1,7 +1,8 @@
 /** A filterable list of kinds, by API group. */
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { matches } from "../lib/format";
+import { replaceParams } from "../lib/route";
 import { Search } from "./controls";
 
 interface Props {
@@ -9,12 +10,13 @@ interface Props {
   noun: string;
   items: { id: string; group: string; kind: string }[];
   selected?: string;
+  /** The URL parameter `kinds`, which each `link` must keep. */
+  query?: string;
   link: (id: string) => string;
 }
 
 /** The list is one stop for the Tab key; the arrow keys move within it. */
-export function Sidebar({ noun, items, selected, link }: Props) {
-  const [query, setQuery] = useState("");
+export function Sidebar({ noun, items, selected, query = "", link }: Props) {
   const root = useRef<HTMLElement>(null);
   const shown = items.filter(({ id, kind }) => matches(`${id} ${kind}`, query));
   const tabStop = shown.find(({ id }) => id === selected) ?? shown[0];
@@ -32,7 +34,7 @@ export function Sidebar({ noun, items, selected, link }: Props) {
 
   return (
     <nav class="sidebar" aria-label={noun} ref={root} onKeyDown={onKeyDown}>
-      <Search label={`Filter ${noun}`} value={query} onChange={setQuery} />
+      <Search label={`Filter ${noun}`} value={query} onChange={(kinds) => replaceParams({ kinds })} />
       <div class="sidebar-groups">
         {[...Map.groupBy(shown, (item) => item.group || "core")].map(([group, members]) => (
           <div key={group} role="group" aria-label={group}>

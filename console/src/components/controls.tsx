@@ -18,6 +18,11 @@ export function Badge({ tone = "neutral", children }: { tone?: Tone; children: C
   return <span class={`badge tone-${tone}`}>{children}</span>;
 }
 
+/** Marks an object whose deletion has begun. */
+export function TerminatingBadge({ metadata }: { metadata: { deletionTimestamp?: string } }) {
+  return metadata.deletionTimestamp ? <Badge tone="warning">Terminating</Badge> : null;
+}
+
 /** A search box. The slash key focuses the view's `primary` one. Down and Enter call `onLeave`, to go to the results. */
 export function Search({
   label,

@@ -1,9 +1,13 @@
 /** What a pane shows when it is loading, is empty or has failed. */
 
-import type { ComponentChildren } from "preact";
+import { createContext, type ComponentChildren } from "preact";
+import { useContext } from "preact/hooks";
 import { hasCode } from "../api/http";
 import type { Async } from "../lib/hooks";
 import { Icon, type IconName } from "./Icon";
+
+/** Whether the server responds. If not, one notice above the page says so, and the panes do not repeat it. */
+export const Reachable = createContext(true);
 
 export function Loading() {
   return (
@@ -34,6 +38,17 @@ export function ErrorState({
   retry?: () => void;
   forbiddenHint?: string;
 }) {
+  const retryButton = retry && (
+    <button class="button" onClick={retry}>
+      Try again
+    </button>
+  );
+  if (!useContext(Reachable))
+    return (
+      <EmptyState icon="note" title="This needs the server">
+        {retryButton}
+      </EmptyState>
+    );
   if (hasCode(error, 403)) {
     return (
       <EmptyState icon="lock" title="Forbidden">
@@ -50,11 +65,7 @@ export function ErrorState({
   return (
     <EmptyState icon="error" title={title}>
       <p>{error.message}</p>
-      {retry && (
-        <button class="button" onClick={retry}>
-          Try again
-        </button>
-      )}
+      {retryButton}
     </EmptyState>
   );
 }
@@ -63,6 +74,16 @@ export function ErrorState({
 export function Await<T>({ state, children }: { state: Async<T>; children: (value: T) => ComponentChildren }) {
   if (state.value !== undefined) return <>{children(state.value)}</>;
   return state.error ? <ErrorState error={state.error} retry={state.retry} /> : <Loading />;
+}
+
+/** A banner for a failed request, if there is an `error`. The children say what follows from it. */
+export function ErrorBanner({ error, children }: { error?: Error; children?: ComponentChildren }) {
+  const reachable = useContext(Reachable);
+  return error && reachable ? (
+    <Banner>
+      {children} {error.message}
+    </Banner>
+  ) : null;
 }
 
 /** A warning across the top of a pane. */

@@ -3,7 +3,7 @@
 import { useMemo } from "preact/hooks";
 import { toManifest, type Crd, type CrdVersion } from "../api/crds";
 import { analyze } from "../api/tools";
-import { Badge, Select } from "../components/controls";
+import { Badge, Select, TerminatingBadge } from "../components/controls";
 import { Icon } from "../components/Icon";
 import { Await, Banner } from "../components/states";
 import { Tabs } from "../components/Tabs";
@@ -27,11 +27,11 @@ export function CrdPage({ crd, kubeVersion, params }: { crd: Crd; kubeVersion: s
   function fieldLink(crdPath: string): string | undefined {
     for (const [version, candidates] of fields) {
       const field = candidates.findLast((field) => crdPath.startsWith(field.crdPath));
-      if (field) return linkWith({ tab: "", version, field: field.path });
+      if (field) return linkWith({ tab: "", search: "", version, field: field.path });
     }
   }
 
-  const schemaTab = <SchemaTab fields={fields.get(version.name)!} path={params.field} costs={costs?.rules ?? []} />;
+  const schemaTab = <SchemaTab fields={fields.get(version.name)!} params={params} costs={costs?.rules ?? []} />;
   const costsTab = <Await state={analysis}>{() => <CostsTab costs={costs} fieldLink={fieldLink} />}</Await>;
   const lintTab = (
     <Await state={analysis}>{({ findings }) => <LintTab findings={findings} fieldLink={fieldLink} />}</Await>
@@ -69,6 +69,7 @@ function Heading({ crd: { metadata, spec, status }, version }: { crd: Crd; versi
           <div class="row">
             <h1>{spec.names.kind}</h1>
             <Badge>{spec.scope}</Badge>
+            <TerminatingBadge metadata={metadata} />
             {Object.keys(version.subresources ?? {}).map((name) => (
               <Badge>/{name}</Badge>
             ))}

@@ -5,18 +5,18 @@ import { discover } from "../api/kubernetes";
 import { useLiveTable } from "../api/liveTable";
 import type { Session } from "../api/session";
 import { Sidebar } from "../components/Sidebar";
-import { Await, Banner, EmptyState, ErrorState, Loading } from "../components/states";
+import { Await, EmptyState, ErrorBanner, ErrorState, Loading } from "../components/states";
 import { useAsync } from "../lib/hooks";
 import { linkTo, useDefaultParam, type Params } from "../lib/route";
 import { CrdPage } from "./CrdPage";
 
-/** Shows the CRD in the URL parameter `name`. The others are `version`, `tab`, `field` and `from` (a version). */
+/** Shows the CRD in the URL parameter `name`. The others are `kinds`, `version`, `tab`, `search`, `field` and `from`. */
 export function CrdsView({ session, params }: { session: Session; params: Params }) {
   const table = useLiveTable(CRDS_PATH, "Metadata");
   // Discovery supplies the kinds, which saves downloading every schema.
   const resources = useAsync(discover, [table.rows]);
   if (!table.loaded) return table.error ? <ErrorState error={table.error} /> : <Loading />;
-  if (!table.rows.length) return <NoCrds hasProblems={session.fileProblems.length > 0} />;
+  if (!table.rows.length) return <NoCrds hasProblems={Boolean(session.fileProblems?.length)} />;
 
   const kinds = new Map(resources.value?.map(({ id, kind }) => [id, kind]));
   const crds = table.rows
@@ -29,9 +29,15 @@ export function CrdsView({ session, params }: { session: Session; params: Params
   const resourceVersion = crds.find(({ id }) => id === name)?.metadata.resourceVersion;
   return (
     <>
-      <Sidebar noun="CRDs" items={crds} selected={name} link={(name) => linkTo("crds", { name, tab: params.tab })} />
+      <Sidebar
+        noun="CRDs"
+        items={crds}
+        selected={name}
+        query={params.kinds}
+        link={(name) => linkTo("crds", { name, tab: params.tab, kinds: params.kinds })}
+      />
       <div class="pane">
-        {table.error && <Banner>Not up to date; reconnecting. {table.error.message}</Banner>}
+        <ErrorBanner error={table.error}>Not up to date; reconnecting.</ErrorBanner>
         <CrdLoader
           key={name}
           name={name}

@@ -5,9 +5,9 @@ import type { RuleCost } from "../api/tools";
 import { Search } from "../components/controls";
 import { EmptyState } from "../components/states";
 import { counted, formatNumber } from "../lib/format";
-import { replaceParams } from "../lib/route";
+import { replaceParams, type Params } from "../lib/route";
 import { FieldDetails } from "./FieldDetails";
-import { searchFields, type Field } from "./fields";
+import { bestMatch, searchFields, type Field } from "./fields";
 import { SchemaTree } from "./SchemaTree";
 
 /** Schemas with up to this many fields start fully expanded. */
@@ -15,10 +15,10 @@ const SMALL_SCHEMA = 40;
 
 const pathsOf = (fields: Field[]) => fields.map(({ path }) => path);
 
-/** Shows the `fields` of one CRD version, with the one at `path` selected. */
-export function SchemaTab({ fields, path, costs }: { fields: Field[]; path?: string; costs: RuleCost[] }) {
+/** Shows the `fields` of one CRD version, with the URL parameters `field` and `search`. */
+export function SchemaTab({ fields, params, costs }: { fields: Field[]; params: Params; costs: RuleCost[] }) {
+  const { field: path, search: query = "" } = params;
   const selected = fields.find((field) => field.path === path) ?? fields[0]!;
-  const [query, setQuery] = useState("");
   const [expanded, setExpanded] = useState(new Set<string>());
   const found = useMemo(() => (query ? searchFields(fields, query) : fields), [fields, query]);
 
@@ -33,7 +33,7 @@ export function SchemaTab({ fields, path, costs }: { fields: Field[]; path?: str
   }, [found, expanded]);
 
   function goToResults() {
-    if (query && found[0]) replaceParams({ field: found[0].path });
+    if (query && found.length) replaceParams({ field: bestMatch(found, query).path });
     document.querySelector<HTMLElement>("[role=tree]")?.focus();
   }
 
@@ -47,7 +47,13 @@ export function SchemaTab({ fields, path, costs }: { fields: Field[]; path?: str
     <div class="split">
       <div class="pane">
         <div class="toolbar">
-          <Search primary label="Search fields" value={query} onChange={setQuery} onLeave={goToResults} />
+          <Search
+            primary
+            label="Search fields"
+            value={query}
+            onChange={(search) => replaceParams({ search })}
+            onLeave={goToResults}
+          />
           <span class="muted grow" role="status">
             {query && `${formatNumber(found.length)} of `}
             {counted(fields.length, "field")}
@@ -71,7 +77,7 @@ export function SchemaTab({ fields, path, costs }: { fields: Field[]; path?: str
           />
         ) : (
           <EmptyState icon="search" title="No matching fields">
-            The search covers names, paths, descriptions, enum values and rules.
+            The search covers names, paths, descriptions, enum values, rules and their messages.
           </EmptyState>
         )}
       </div>

@@ -87,13 +87,35 @@ export function rulesOf(field: Field): string[] {
     .map(({ rule }) => rule);
 }
 
-/** Finds fields by name, description, enum value or rule. A query with a dot also matches paths. */
+/** Returns the description, enum values, rules and messages of a schema node, including those under `anyOf` etc. */
+function searchText(schema: Schema): string {
+  const rules = schema["x-kubernetes-validations"] ?? [];
+  return [
+    schema.description,
+    ...(schema.enum ?? []).map(formatValue),
+    ...rules.flatMap(({ rule, message, messageExpression }) => [rule, message, messageExpression]),
+    ...[schema.allOf, schema.anyOf, schema.oneOf].flatMap((branches = []) => branches.map(searchText)),
+  ].join(" ");
+}
+
+const withoutIndexes = (path: string) => path.replace(/\[(\*|\d*)\]/g, "");
+
+/** Finds fields by their name, and by their own text or that of their elements. A query with a dot also matches paths. */
 export function searchFields(fields: Field[], query: string): Field[] {
-  const withoutIndexes = (path: string) => path.replace(/\[(\*|\d*)\]/g, "");
   return fields.filter((field) => {
-    const content = [field.name, field.schema.description, toJson(field.schema.enum), ...rulesOf(field)].join(" ");
+    const content = [field.name, ...[field, ...field.elements].map(({ schema }) => searchText(schema))].join(" ");
     return (
       matches(content, query) || (query.includes(".") && matches(withoutIndexes(field.path), withoutIndexes(query)))
     );
   });
+}
+
+/** Returns the field that a query names, or else one whose name contains it, or else the first that was `found`. */
+export function bestMatch(found: Field[], query: string): Field {
+  const name = query.trim().toLowerCase();
+  const pathEnd = withoutIndexes(name).replace(/^\.?/, ".");
+  const isNamed = (field: Field) =>
+    field.name.toLowerCase() === name || withoutIndexes(field.path).toLowerCase().endsWith(pathEnd);
+  const [named] = found.filter(isNamed).sort((a, b) => a.ancestors.length - b.ancestors.length);
+  return named ?? found.find((field) => matches(field.name, query)) ?? found[0]!;
 }

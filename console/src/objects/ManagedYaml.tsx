@@ -4,16 +4,16 @@ import { useMemo, useState } from "preact/hooks";
 import type { KubeObject } from "../api/kubernetes";
 import type { LineMark } from "../editor/annotations";
 import { YamlEditor } from "../editor/YamlEditor";
+import { replaceParams } from "../lib/route";
 import { linePaths } from "../lib/yaml";
-import { displayYaml } from "./display";
+import { displayYaml, storedPath } from "./display";
 import { managersAt } from "./managedFields";
 
 /** The number of manager-N classes in styles/theme.css. */
 const COLORS = 6;
 
-/** Shows the YAML below a legend of field managers. `reveal` shows the values of a Secret. */
-export function ManagedYaml({ object, reveal }: { object: KubeObject; reveal: boolean }) {
-  const [only, setOnly] = useState<string>();
+/** Shows the YAML below a legend of field managers, or marks `only` one. `reveal` shows the values of a Secret. */
+export function ManagedYaml({ object, reveal, only }: { object: KubeObject; reveal: boolean; only?: string }) {
   const entries = Map.groupBy(object.metadata.managedFields ?? [], ({ manager }) => manager ?? "");
   // The server reorders managedFields on writes, so colors follow the order in which managers were first seen.
   const [seen] = useState(new Set<string>());
@@ -23,7 +23,7 @@ export function ManagedYaml({ object, reveal }: { object: KubeObject; reveal: bo
   const content = useMemo(() => {
     const value = displayYaml(object, reveal);
     const isShown = (manager: string) => !only || !entries.has(only) || manager === only;
-    const managersByLine = linePaths(value).map((path) => managersAt(object, path).filter(isShown));
+    const managersByLine = linePaths(value).map((path) => managersAt(object, storedPath(object, path)).filter(isShown));
     return { value, marks: toMarks(managersByLine, colorOf) };
   }, [object, reveal, only]);
 
@@ -39,7 +39,7 @@ export function ManagedYaml({ object, reveal }: { object: KubeObject; reveal: bo
               .map(({ operation, subresource }) => (subresource ? `${operation} /${subresource}` : operation))
               .join(", ")}
             aria-pressed={manager === only}
-            onClick={() => setOnly(manager === only ? undefined : manager)}
+            onClick={() => replaceParams({ manager: manager === only ? "" : manager })}
           >
             {manager}
           </button>

@@ -1,14 +1,14 @@
 /** The objects of a resource, with the columns that `kubectl get` prints. */
 
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { objectId } from "../api/kubernetes";
 import type { Column, LiveTable, Row } from "../api/liveTable";
-import { Checkbox, Search } from "../components/controls";
+import { Checkbox, Search, TerminatingBadge } from "../components/controls";
 import { Pager } from "../components/Pager";
 import { EmptyState } from "../components/states";
 import { ageInSeconds, formatAge, formatValue, matches } from "../lib/format";
 import { useNow } from "../lib/hooks";
-import { linkWith } from "../lib/route";
+import { linkWith, replaceParams, type Params } from "../lib/route";
 
 const PAGE_SIZE = 100;
 
@@ -25,27 +25,24 @@ interface Props {
   table: LiveTable;
   plural: string;
   showNamespace: boolean;
-  /** The ID of the selected object. */
-  selected?: string;
+  params: Params;
 }
 
-export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
-  const [query, setQuery] = useState("");
-  const [wide, setWide] = useState(false);
-  const [requestedPage, setPage] = useState(0);
-  const [order, setOrder] = useState<Order>();
+/** URL parameters: `search`, `sort` (the index of an Order), `descending`, `wide`, `page`, and the selected `object`. */
+export function ObjectTable({ table, plural, showNamespace, params }: Props) {
+  const { search: query = "", sort, descending, wide, object: selected } = params;
+  const order = sort ? { index: Number(sort), descending: Boolean(descending) } : undefined;
   const rows = useMemo(() => {
-    const found = table.rows.filter((row) => !query || matches(searchText(row), query));
+    const found = table.rows.filter((row) => !query || isMatch(row, query));
     return order ? sorted(found, order, table.columns[order.index]) : found;
-  }, [table.rows, query, order]);
+  }, [table.rows, query, sort, descending]);
 
   function sortBy(index: number) {
-    setOrder({ index, descending: order?.index === index && !order.descending });
-    setPage(0);
+    replaceParams({ sort: String(index), descending: order?.index === index && !descending ? "true" : "", page: "" });
   }
 
   const pages = Math.ceil(rows.length / PAGE_SIZE);
-  const page = Math.min(requestedPage, pages - 1);
+  const page = Math.max(0, Math.min(parseInt(params.page ?? "") || 0, pages - 1));
   const columns = [...table.columns.entries()].filter(([, { priority }]) => wide || !priority);
   return (
     <>
@@ -54,11 +51,15 @@ export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
           primary
           label="Filter objects"
           value={query}
-          onChange={setQuery}
+          onChange={(search) => replaceParams({ search, page: "" })}
           onLeave={() => document.querySelector<HTMLElement>(".table tbody a")?.focus()}
         />
         {table.columns.some(({ priority }) => priority) && (
-          <Checkbox label="All columns" value={wide} onChange={setWide} />
+          <Checkbox
+            label="All columns"
+            value={Boolean(wide)}
+            onChange={(isWide) => replaceParams({ wide: isWide ? "true" : "" })}
+          />
         )}
         <span class="grow" />
         <a class="button" href={linkWith({ changes: "all", object: "" })}>
@@ -78,11 +79,17 @@ export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
       ) : (
         <EmptyState icon="table" title={query ? `No matching ${plural}` : `No ${plural}`}>
           {query
-            ? "The filter covers all columns, and labels as key=value."
+            ? "The filter covers all columns, and whole labels as key=value."
             : "Objects appear here as soon as they are created."}
         </EmptyState>
       )}
-      <Pager noun="object" total={rows.length} page={page} pages={pages} onChange={setPage} />
+      <Pager
+        noun="object"
+        total={rows.length}
+        page={page}
+        pages={pages}
+        onChange={(page) => replaceParams({ page: String(page) })}
+      />
     </>
   );
 }
@@ -104,9 +111,13 @@ function sorted(rows: Row[], { index, descending }: Order, column?: Column): Row
     .map(({ row }) => row);
 }
 
-function searchText({ cells, object: { metadata } }: Row): string {
+/** Returns whether a row has every word of a query. A word with `=` must be a whole label, or such a pair in a cell. */
+function isMatch({ cells, object: { metadata } }: Row, query: string): boolean {
   const labels = Object.entries(metadata.labels ?? {}).map((label) => label.join("="));
-  return [objectId(metadata), ...cells.map((cell) => formatValue(cell ?? "")), ...labels].join(" ");
+  const status = metadata.deletionTimestamp ? "Terminating" : "";
+  const text = [objectId(metadata), status, ...cells.map((cell) => formatValue(cell ?? "")), ...labels].join(" ");
+  const words = (string: string) => string.toLowerCase().split(/[\s,]+/);
+  return words(query).every((word) => (word.includes("=") ? words(text).includes(word) : matches(text, word)));
 }
 
 /** Returns whether a column shows the time since creation. A Table has its JSONPath only as a default description. */
@@ -143,7 +154,7 @@ function Grid({
     return (
       <tr key={metadata.uid} aria-current={objectId(metadata) === selected}>
         <td>
-          <a href={link}>{first}</a>
+          <a href={link}>{first}</a> <TerminatingBadge metadata={metadata} />
         </td>
         {showNamespace && <td>{metadata.namespace}</td>}
         {others.map((cell) => (

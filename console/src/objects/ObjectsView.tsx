@@ -7,7 +7,7 @@ import { collectionPath, discover, listMetadata, type Resource } from "../api/ku
 import { useLiveTable } from "../api/liveTable";
 import { Badge, Select } from "../components/controls";
 import { Sidebar } from "../components/Sidebar";
-import { Await, Banner, EmptyState, ErrorState, Loading } from "../components/states";
+import { Await, EmptyState, ErrorBanner, ErrorState, Loading } from "../components/states";
 import { usePolled } from "../lib/hooks";
 import { linkTo, navigate, useDefaultParam, type Params } from "../lib/route";
 import { ObjectPanel, RecentChangesPanel } from "./panels";
@@ -52,7 +52,7 @@ interface Props {
   onShowCrd: (name: string) => void;
 }
 
-/** URL parameters: `resource`, `namespace`, and either `object` (NAMESPACE/NAME) with `tab`, or `changes`. */
+/** URL parameters: `kinds`, `resource`, `namespace`, and either `object` (NAMESPACE/NAME) with `tab`, or `changes`. */
 export function ObjectsView({ params, onShowCrd }: Props) {
   const state = usePolled(loadCatalog, CATALOG_REFRESH_SECONDS);
   const selected = params.resource ?? state.value?.resources[0]?.id;
@@ -70,7 +70,8 @@ export function ObjectsView({ params, onShowCrd }: Props) {
             noun="resources"
             items={catalog.resources}
             selected={selected}
-            link={(resource) => linkTo("objects", { resource, namespace: params.namespace })}
+            query={params.kinds}
+            link={(resource) => linkTo("objects", { resource, namespace: params.namespace, kinds: params.kinds })}
           />
           {resource ? (
             <ResourcePage key={resource.id} resource={resource} catalog={catalog} params={params} />
@@ -106,9 +107,9 @@ function ResourcePage({ resource, catalog, params }: { resource: Resource; catal
           </div>
           {resource.namespaced && <NamespacePicker namespaces={catalog.namespaces} value={params.namespace ?? ""} />}
         </div>
-        {table.loaded && table.error && <Banner>Not up to date; reconnecting. {table.error.message}</Banner>}
+        {table.loaded && <ErrorBanner error={table.error}>Not up to date; reconnecting.</ErrorBanner>}
         {table.loaded && (
-          <ObjectTable table={table} plural={resource.plural} showNamespace={allNamespaces} selected={params.object} />
+          <ObjectTable table={table} plural={resource.plural} showNamespace={allNamespaces} params={params} />
         )}
         {!table.loaded &&
           (table.error ? <ErrorState error={table.error} forbiddenHint={forbiddenHint} /> : <Loading />)}
@@ -120,7 +121,7 @@ function ResourcePage({ resource, catalog, params }: { resource: Resource; catal
           table={table}
           resource={resource}
           resources={catalog.resources}
-          tab={params.tab}
+          params={params}
         />
       )}
       {table.loaded && params.changes && (
@@ -132,7 +133,7 @@ function ResourcePage({ resource, catalog, params }: { resource: Resource; catal
 
 /** Offers a list of namespaces, or a text box to a user who may not list them. */
 function NamespacePicker({ namespaces, value }: { namespaces: string[]; value: string }) {
-  const choose = (namespace: string) => navigate({ namespace, object: "" });
+  const choose = (namespace: string) => navigate({ namespace, object: "", page: "" });
   if (namespaces.length) {
     return <Select label="Namespace" placeholder="All" value={value} options={namespaces} onChange={choose} />;
   }

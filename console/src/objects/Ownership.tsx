@@ -1,7 +1,7 @@
 /** The owners and the dependents of an object. */
 
 import { collectionPath, listMetadata, objectId, type KubeObject, type Resource } from "../api/kubernetes";
-import { Badge, ShowMore } from "../components/controls";
+import { Badge, ShowMore, TerminatingBadge } from "../components/controls";
 import { Await } from "../components/states";
 import { counted } from "../lib/format";
 import { useAsync } from "../lib/hooks";
@@ -14,6 +14,7 @@ interface Related {
   name: string;
   namespace?: string;
   controller?: boolean;
+  deletionTimestamp?: string;
 }
 
 export function Ownership({ object, resources }: { object: KubeObject; resources: Resource[] }) {
@@ -79,7 +80,7 @@ async function findDependents({ metadata: owner }: KubeObject, resources: Resour
   return { dependents, unreadable };
 }
 
-function RelatedCard({ resource, kind, name, namespace, controller }: Related) {
+function RelatedCard({ resource, kind, name, namespace, controller, deletionTimestamp }: Related) {
   const link =
     resource &&
     linkTo("objects", { resource: resource.id, namespace, object: objectId({ name, namespace }), tab: "ownership" });
@@ -90,6 +91,7 @@ function RelatedCard({ resource, kind, name, namespace, controller }: Related) {
           {kind} {name}
         </a>
         {!resource && <Badge tone="warning">kind not served</Badge>}
+        <TerminatingBadge metadata={{ deletionTimestamp }} />
         {controller && <Badge>controller reference</Badge>}
       </div>
     </div>

@@ -4,10 +4,11 @@ import { useRef, useState } from "preact/hooks";
 import { useLiveChanges, type Change } from "../api/changes";
 import { objectId, type Resource } from "../api/kubernetes";
 import type { LiveTable } from "../api/liveTable";
-import { Badge, Checkbox } from "../components/controls";
+import { Badge, Checkbox, TerminatingBadge } from "../components/controls";
 import { Panel } from "../components/Panel";
 import { EmptyState } from "../components/states";
 import { Tabs } from "../components/Tabs";
+import type { Params } from "../lib/route";
 import { ChangeList } from "./ChangeList";
 import { isSecret } from "./display";
 import { EventList } from "./EventList";
@@ -20,13 +21,13 @@ export function ObjectPanel({
   table,
   resource,
   resources,
-  tab,
+  params,
 }: {
   id: string;
   table: LiveTable;
   resource: Resource;
   resources: Resource[];
-  tab?: string;
+  params: Params;
 }) {
   const [reveal, setReveal] = useState(false);
   const [name, namespace] = id.split("/").reverse();
@@ -44,20 +45,19 @@ export function ObjectPanel({
       </Panel>
     );
   }
-  const { uid, deletionTimestamp } = object.metadata;
+  const { uid } = object.metadata;
   const controls = (
     <>
-      {!live && <Badge tone="error">Deleted</Badge>}
-      {live && deletionTimestamp && <Badge tone="warning">Terminating</Badge>}
+      {live ? <TerminatingBadge metadata={live.metadata} /> : <Badge tone="error">Deleted</Badge>}
       {isSecret(object) && <Checkbox label="Reveal values" value={reveal} onChange={setReveal} />}
     </>
   );
   return (
     <Panel title={id} controls={controls}>
       <Tabs
-        selected={tab}
+        selected={params.tab}
         tabs={[
-          { id: "yaml", label: "YAML", content: <ManagedYaml object={object} reveal={reveal} /> },
+          { id: "yaml", label: "YAML", content: <ManagedYaml object={object} reveal={reveal} only={params.manager} /> },
           {
             id: "ownership",
             label: "Ownership",

@@ -5,7 +5,7 @@ import { CRDS_PATH } from "../api/crds";
 import { listMetadata } from "../api/kubernetes";
 import type { Session } from "../api/session";
 import { Badge, Checkbox, Select } from "../components/controls";
-import { Await, Banner } from "../components/states";
+import { Await, Banner, ErrorBanner } from "../components/states";
 import { useAsync } from "../lib/hooks";
 import { navigate, type Params } from "../lib/route";
 import { draftKey, emptyDraft, loadEdits, newDraft, saveEdits, type Draft } from "./draft";
@@ -16,7 +16,7 @@ interface Props {
   params: Params;
 }
 
-/** URL parameters: `name` and `version` of a CRD on the server, or the index of a file `problem`; and `tab`. */
+/** URL parameters: `name` and `version` of a CRD on the server, or a `file` and the ID of its `problem`; and `tab`. */
 export function PlaygroundView(props: Props) {
   return <Playground key={draftKey(props.params)} {...props} />;
 }
@@ -24,7 +24,7 @@ export function PlaygroundView(props: Props) {
 /** Holds the user's edits, and lays them over the draft that the URL names. */
 function Playground({ session, params }: Props) {
   const crds = useAsync(() => listMetadata(CRDS_PATH), []);
-  const initial = useAsync(() => newDraft(params, session), []);
+  const initial = useAsync(() => newDraft(params, session), [params.version]);
   const [edits, setEdits] = useState(() => loadEdits(params));
   const [isSaved, setSaved] = useState(true);
   // Edits stay within reach if their CRD has been deleted or the server has stopped.
@@ -53,10 +53,10 @@ function Playground({ session, params }: Props) {
       <div class="toolbar">
         <Select
           label="Start from"
-          placeholder={session.fileProblems[Number(params.problem)]?.file ?? "An example"}
+          placeholder={params.file ?? "An example"}
           value={params.name ?? ""}
           options={crds.value?.map(({ metadata }) => metadata.name) ?? []}
-          onChange={(name) => navigate({ name, version: "", problem: "" })}
+          onChange={(name) => navigate({ name, version: "", file: "", problem: "" })}
         />
         {draft && <Settings draft={draft} kubeVersions={session.kubeVersions} onEdit={edit} />}
         <span class="grow" />
@@ -66,7 +66,7 @@ function Playground({ session, params }: Props) {
           Reset
         </button>
       </div>
-      {draft && initial.error && <Banner>Only your edits are shown. {initial.error.message}</Banner>}
+      {draft && <ErrorBanner error={initial.error}>Only your edits are shown.</ErrorBanner>}
       {isOutdated && <Banner>The CRD has changed since you edited this draft. Reset starts from the new one.</Banner>}
       {!isSaved && <Banner>The browser's storage is full. Copy your edits before you leave this page.</Banner>}
       <Await state={{ ...initial, value: draft }}>

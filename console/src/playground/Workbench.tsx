@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { sample, validate, type Validation } from "../api/tools";
 import { Select } from "../components/controls";
-import { Await, Banner } from "../components/states";
+import { Await, ErrorBanner } from "../components/states";
 import { YamlEditor } from "../editor/YamlEditor";
 import { useAsync } from "../lib/hooks";
 import type { Params } from "../lib/route";
@@ -65,10 +65,15 @@ interface EditorPaneProps extends DraftProps {
 function EditorPane({ name, draft, onEdit, validation, jumpTo, children }: EditorPaneProps) {
   const annotations = useMemo(() => {
     const pruned = name === "object" ? validation?.write?.pruned : [];
-    return {
-      findings: validation && problemsOf(validation).filter(({ file }) => file === name),
-      marks: pruned?.map(({ line }) => ({ line, className: "tone-warning", label: "pruned" })),
-    };
+    const findings = validation && problemsOf(validation).filter(({ file }) => file === name);
+    // The faults of the old object do not decide the result, so they are only warnings, and easy to overlook.
+    const marks =
+      name === "oldObject"
+        ? findings
+            ?.filter(({ severity }) => severity === "warning")
+            .map(({ line, message }) => ({ line, className: "tone-warning label-below", label: message }))
+        : pruned?.map(({ line }) => ({ line, className: "tone-warning", label: "pruned" }));
+    return { findings, marks };
   }, [validation]);
   return (
     <section class="pane">
@@ -118,7 +123,7 @@ function SampleButtons({
       <button class="button" title="Generate all fields" disabled={disabled} onClick={() => generate(true)}>
         Full
       </button>
-      {status.error && <Banner>{status.error.message}</Banner>}
+      <ErrorBanner error={status.error} />
     </>
   );
 }

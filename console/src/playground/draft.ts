@@ -1,8 +1,8 @@
 /** The contents of the playground: where they start from, and how they survive navigation and reloads. */
 
 import { getCrd, toManifest } from "../api/crds";
-import { hasCode } from "../api/http";
-import type { Session } from "../api/session";
+import { ApiError, hasCode } from "../api/http";
+import { FILES_FORBIDDEN, type Session } from "../api/session";
 import { sample, type ToolInput } from "../api/tools";
 import { queryString, type Params } from "../lib/route";
 import { toYaml } from "../lib/yaml";
@@ -25,9 +25,9 @@ export interface Draft extends ToolInput {
   startedFrom?: string;
 }
 
-/** Returns the sessionStorage key of a draft. Each starting point has its own. */
-export function draftKey({ name, version, problem }: Params): string {
-  return `crdkit.draft${queryString({ name, version, problem })}`;
+/** Returns the sessionStorage key of a draft. Each CRD has one, on the server or in a file. */
+export function draftKey({ name, file, problem }: Params): string {
+  return `crdkit.draft${queryString({ name, file, problem })}`;
 }
 
 /**
@@ -48,11 +48,19 @@ export function loadEdits(params: Params): Partial<Draft> {
   return JSON.parse(sessionStorage.getItem(draftKey(params)) ?? "{}");
 }
 
+async function startingCrd({ name, file, problem = "" }: Params, { fileProblems }: Session): Promise<string> {
+  if (name) return toYaml(toManifest(await getCrd(name)));
+  if (!file) return STARTER_CRD;
+  if (!fileProblems) throw FILES_FORBIDDEN;
+  const crd = fileProblems.find((each) => each.file === file && each.id === problem)?.crd;
+  if (!crd) throw new ApiError(404, `${file} no longer has this problem.`);
+  return crd;
+}
+
 /** Returns a draft with the CRD that the URL names and a generated sample. */
-export async function newDraft(params: Params, { kubeVersion, fileProblems }: Session): Promise<Draft> {
-  const crd = params.name
-    ? toYaml(toManifest(await getCrd(params.name)))
-    : (fileProblems[Number(params.problem)]?.crd ?? STARTER_CRD);
+export async function newDraft(params: Params, session: Session): Promise<Draft> {
+  const { kubeVersion } = session;
+  const crd = await startingCrd(params, session);
   const object = await sample({ crd, kubeVersion }, params.version).catch((error) => {
     if (hasCode(error, 400))
       return "# No sample could be generated.\n# Write an object, or fix the CRD\n# and choose Minimal or Full.\n";

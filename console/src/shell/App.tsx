@@ -1,10 +1,10 @@
 /** The root component: the sign-in form, the header and the current view, or a trace. */
 
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
-import { SESSION_EXPIRED, SESSION_KEY } from "../api/http";
-import { loadSession, signInCode, type Session } from "../api/session";
+import { isReachable, SESSION_EXPIRED, SESSION_KEY } from "../api/http";
+import { enterSession, loadSession, signInCode, type Session } from "../api/session";
 import type { TraceSession } from "../api/trace";
-import { Await, ErrorState } from "../components/states";
+import { Await, Banner, ErrorState, Reachable } from "../components/states";
 import { CrdsView } from "../crds/CrdsView";
 import { useAsync, usePolled, useWindowEvent } from "../lib/hooks";
 import { SHOWS_TRACE, useRoute } from "../lib/route";
@@ -16,15 +16,22 @@ import { Header, TITLES } from "./Header";
 import { LinkNeeded, SignIn } from "./SignIn";
 
 const VIEWS = { crds: CrdsView, playground: PlaygroundView, objects: ObjectsView, files: FilesView };
-const RELOAD_POLL_SECONDS = 2;
+const POLL_SECONDS = 2;
 
 export function App() {
   // Reload when the user changes, here or in another tab, so that nothing of the previous user's data remains.
   useWindowEvent(SESSION_EXPIRED, () => location.reload());
-  useWindowEvent("storage", (event: StorageEvent) => event.key === SESSION_KEY && location.reload());
+  useWindowEvent("storage", (event: StorageEvent) => [SESSION_KEY, null].includes(event.key) && location.reload());
+  useWindowEvent("pageshow", (event: PageTransitionEvent) => event.persisted && location.reload());
   useWindowEvent("hashchange", () => signInCode() && location.reload());
   useWindowEvent("keydown", focusSearchOnSlash);
-  return SHOWS_TRACE ? <TraceApp /> : <ServerApp />;
+  const reachable = usePolled(isReachable, POLL_SECONDS).value ?? true;
+  return (
+    <Reachable.Provider value={reachable}>
+      {!reachable && <Banner>Cannot reach the server. Check that crdkit is still running.</Banner>}
+      {SHOWS_TRACE ? <TraceApp /> : <ServerApp />}
+    </Reachable.Provider>
+  );
 }
 
 function TraceApp() {
@@ -36,7 +43,7 @@ function TraceApp() {
 }
 
 function ServerApp() {
-  const session = useAsync(loadSession<Session>, []);
+  const session = useAsync(enterSession, []);
   return (
     <Await state={session}>
       {(value) => (value ? <Console initial={value} /> : <SignIn onSuccess={session.retry} />)}
@@ -46,25 +53,26 @@ function ServerApp() {
 
 /** Renders the view that the URL names, or the error if rendering it fails. */
 function Console({ initial }: { initial: Session }) {
-  const session = usePolled(loadSession<Session>, RELOAD_POLL_SECONDS).value ?? initial;
+  const session = usePolled(loadSession<Session>, POLL_SECONDS).value ?? initial;
   const { view, params } = useRoute();
-  const [objectsCrd, setObjectsCrd] = useState<string>();
+  const [lastCrd, setLastCrd] = useState<string>();
   const [error, clearError] = useErrorBoundary((error) => reportError(error));
   useEffect(() => {
     document.title = [params.name, TITLES[view], "crdkit"].filter(Boolean).join(" · ");
     clearError();
+    if (params.name) setLastCrd(params.name);
   }, [view, params.name]);
   const View = VIEWS[view];
   // Objects are watched, but the other views must start again to show files that were reloaded.
   const key = view === "objects" ? view : session.filesRevision;
   return (
     <>
-      <Header session={session} current={view} crd={params.name ?? objectsCrd} />
+      <Header session={session} current={view} params={params} crd={params.name ?? lastCrd} />
       <main>
         {error ? (
           <ErrorState error={error} retry={clearError} />
         ) : (
-          <View key={key} session={session} params={params} onShowCrd={setObjectsCrd} />
+          <View key={key} session={session} params={params} onShowCrd={setLastCrd} />
         )}
       </main>
     </>

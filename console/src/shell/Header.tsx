@@ -4,7 +4,7 @@ import { useRef } from "preact/hooks";
 import { signOut, type Session } from "../api/session";
 import { Icon } from "../components/Icon";
 import { counted } from "../lib/format";
-import { linkTo, linkWith, type View } from "../lib/route";
+import { linkTo, linkWith, type Params, type View } from "../lib/route";
 import { ThemeButton } from "./ThemeButton";
 
 export const TITLES = { crds: "CRDs", playground: "Playground", objects: "Objects", files: "File problems" };
@@ -23,20 +23,33 @@ export function Brand() {
   );
 }
 
-/** The link to a view leads back to where the user left it, or at first to the `crd` that was shown last. */
-export function Header({ session, current, crd }: { session: Session; current: View; crd?: string }) {
-  const lastVisited = useRef(new Map<View, string>()).current.set(current, linkWith({}));
-  const problems = session.fileProblems.flatMap(({ findings }) => findings).length;
+interface Props {
+  session: Session;
+  current: View;
+  params: Params;
+  /** The CRD that was shown last. */
+  crd?: string;
+}
+
+/** The link to a view leads back to where the user left it, unless another CRD has been shown since. */
+export function Header({ session, current, params, crd }: Props) {
+  const visits = useRef(new Map<View, { link: string; crd?: string }>()).current;
+  // A draft that started from the example or from a file belongs to no CRD on the server.
+  visits.set(current, { link: linkWith({}), crd: current === "playground" ? params.name : crd });
+
+  function linkToView(view: View): string {
+    const visit = visits.get(view);
+    if (visit && (view === current || visit.crd === crd)) return visit.link;
+    return linkTo(view, view === "objects" ? { resource: crd } : { name: crd });
+  }
+
+  const problems = session.fileProblems?.flatMap(({ findings }) => findings).length ?? 0;
   return (
     <header class="header">
       <Brand />
       <nav aria-label="Views">
         {MAIN_VIEWS.map(([view, icon]) => (
-          <a
-            key={view}
-            href={lastVisited.get(view) ?? linkTo(view, view === "objects" ? { resource: crd } : { name: crd })}
-            aria-current={view === current && "page"}
-          >
+          <a key={view} href={linkToView(view)} aria-current={view === current && "page"}>
             <Icon name={icon} />
             {TITLES[view]}
           </a>

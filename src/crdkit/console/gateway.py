@@ -88,7 +88,7 @@ class Gateway(Site):
             "kubeVersion": own_version,
             "kubeVersions": sorted({own_version, *map(str, SUPPORTED)}),
             "filesRevision": self._files_revision,
-            "fileProblems": list(self._file_problems) if await client.is_allowed(_READ_FILE_PROBLEMS) else [],
+            "fileProblems": list(self._file_problems) if await client.is_allowed(_READ_FILE_PROBLEMS) else None,
         }
         return HttpResponse(json.encode(session))
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from collections import Counter
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from functools import partial
@@ -129,8 +130,11 @@ def _describe_problems(installation: Installation) -> list[JsonObject]:
     by_subject: dict[Subject, list[JsonObject]] = {}
     for finding in installation.report.ordered():
         by_subject.setdefault(finding.subject, []).append(formats.finding_json(finding))
+    names = Counter((subject.file, subject.name) for subject in by_subject)
     return [
         {
+            # A draft is kept under this ID, so it must not change when other problems or lines come and go.
+            "id": subject.name if names[subject.file, subject.name] == 1 else f"{subject.name}:{subject.line}",
             "file": subject.file,
             "object": subject.name,
             "findings": findings,
