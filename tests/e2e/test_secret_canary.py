@@ -12,6 +12,8 @@ from pathlib import Path
 import pytest
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.console.viewer.viewer import section_of_test
+from crdkit.testing.traces import reading
 from scripts.support import ROOT
 from tests.support.programs import needs_helm, needs_kustomize, require_user_namespaces
 from tests.support.pytest_process import run_pytest
@@ -37,7 +39,7 @@ def forms(value):
 """
 TESTS = """
 import json, logging, os, pytest
-from crdkit.testing import Denied
+from crdkit.testing import Denied, Server
 from forms import forms
 
 def secret():
@@ -78,6 +80,17 @@ def test_rejected_secret(apiserver):
 
     apiserver.webhooks.validate("Secret", deny)
     apiserver.apply(secret())
+
+def test_assertion_on_a_long_copy(apiserver):
+    apiserver.apply(secret())
+    copy = copies()
+    print(copy)
+    assert copy + copy == "another"
+
+def test_own_server():
+    with Server() as server:
+        server.apply(secret())
+        server.patch("Namespace", "default", {"metadata": {"labels": {"a": copies()}}})
 """
 OPERATOR = """
 import os, sys
@@ -111,12 +124,25 @@ def crdkit(arguments: str, *objects: dict) -> str:
     return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
 
 
-def test_pytest(tmp_path: Path) -> None:
+@pytest.mark.parametrize("option", ["--showlocals", "--tb=native", "--tb=line", "--numprocesses=1"])
+def test_pytest(option: str) -> None:
     Path("test_a.py").write_text(TESTS)
-    options = ["--show-capture=no", "--crdkit-trace-file=../out/trace"]  # The captured log is pytest's own output.
-    output = run_pytest(Path.cwd(), *options).stdout
-    assert "6 failed" in output
+    output = run_pytest(Path.cwd(), option, "--crdkit-trace-file=../out/trace", "--junit-xml=../out/junit.xml").stdout
+    assert "8 failed" in output
     assert_hidden(output)
+
+
+def test_the_command_for_a_test_whose_parameter_is_a_secret(tmp_path: Path) -> None:
+    secret = SECRET | {"stringData": {"password": "rose-tulip9"}}
+    Path("test_a.py").write_text(
+        f"import pytest\n@pytest.mark.parametrize('value', ['rose-tulip9'])\n"
+        f"def test(apiserver, value):\n apiserver.apply({secret})\n assert not value"
+    )
+    output = run_pytest(Path.cwd()).stdout
+    *_, path, _, title = shlex.split(output.partition("Trace: ")[2].splitlines()[0])
+    section = section_of_test(reading.read(Path(path)), title)
+    assert "AssertionError: assert not '(hidden " in section.failure
+    assert "tulip9" not in Path(path).read_text()
 
 
 @pytest.mark.parametrize(

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import threading
+import time
 from collections.abc import Iterator
+from contextlib import contextmanager
 
 import httpx2
 import pytest
 
 from crdkit.apiserver.trace import retention
 from crdkit.apiserver.trace.trace import TraceOverflow
-from crdkit.testing import Server, WaitTimeout
+from crdkit.testing import Server, WaitTimeout, loops
+from crdkit.testing.server import backend_of
 from tests.support.testing.kites import KITE, KITES, kite
 
 pytestmark = pytest.mark.slow
@@ -35,17 +39,58 @@ def test_decodes_protobuf_bodies(server: Server, http: httpx2.Client) -> None:
     assert server.requests(verb="update")[0].body["metadata"]["name"] == "default"
 
 
-def test_detects_a_hot_loop(server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch) -> None:
-    def write_before_each_check(_seconds: float) -> Iterator[None]:
-        for _ in range(3):
-            http.post(KITES, json=kite())
-            yield
+@contextmanager
+def writing(http: httpx2.Client, interval: float) -> Iterator[None]:
+    """Try to create one object again and again during a block, beginning three rounds before it."""
+    stop = threading.Event()
 
-    with monkeypatch.context() as patch:
-        patch.setattr("crdkit.testing.waiting.attempts", write_before_each_check)
-        with pytest.raises(WaitTimeout, match=f"409 create {KITES} by admin"):
-            server.wait_until_idle(0)
+    def loop() -> None:
+        while not stop.wait(interval):
+            http.post(KITES, json=kite())
+
+    for _ in range(3):
+        time.sleep(interval)
+        http.post(KITES, json=kite())
+    thread = threading.Thread(target=loop)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
+
+
+def test_detects_a_hot_loop(server: Server, http: httpx2.Client) -> None:
+    with writing(http, 0.01), pytest.raises(WaitTimeout, match=f"409 create {KITES} by admin"):
+        server.wait_until_idle(timeout=0.1)
     server.wait_until_idle(0.05)
+
+
+@pytest.mark.slow
+def test_detects_a_loop_that_is_slower_than_the_quiet_time(server: Server, http: httpx2.Client) -> None:
+    with writing(http, 1):
+        server.clear_requests()
+        with pytest.raises(WaitTimeout, match="clients kept writing"):
+            server.wait_until_idle(0.05, timeout=0)
+
+
+def test_reactions_to_the_test_are_no_loop(server: Server, http: httpx2.Client) -> None:
+    for _ in range(3):
+        server.apply(kite("b"))
+        http.post(KITES, json=kite())
+    requests = backend_of(server).trace.kept_requests()
+    writes = [request for request in requests if request.name == "a"]
+    assert loops.next_write_time(writes, requests) == 0
+    assert loops.next_write_time(writes, writes) > 0
+
+
+def test_timeout_shows_a_screen_of_events_with_each_reason(server: Server) -> None:
+    reasons = ["Failed", *["Pulled"] * 100]
+    event = {"apiVersion": "v1", "kind": "Event", "involvedObject": {"name": "a", "namespace": "default"}}
+    server.apply(event | {"metadata": {"name": f"e{n:03}"}, "reason": reason} for n, reason in enumerate(reasons))
+    with pytest.raises(WaitTimeout, match=r"Events \(15 of 101\):\n   Failed") as error:
+        server.wait_for("Kite", "a", timeout=0)
+    assert len(str(error.value).splitlines()) == 17
 
 
 def test_overflow_is_an_error(server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -206,7 +206,7 @@ class Client:
         Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds (by default the server's).
         """
         path = self._object_path(kind, namespace, name)
-        with self._recorded_wait(self._subject(kind, namespace or "default", name), waiting.goal(condition)):
+        with self._recorded_wait(self._subject(kind, namespace or "default", name), waiting.goal(condition), "get"):
             for _ in waiting.attempts(self.timeout if timeout is None else timeout):
                 reason: str | None = "it does not exist"
                 if (obj := self._find(path)) is not None and (reason := waiting.unmet_reason(condition, obj)) is None:
@@ -227,7 +227,7 @@ class Client:
         path = self._object_path(kind, namespace, name)
         if not self._backend.call(self._may_have_existed, self._resolve(kind), namespace or "default", name):
             raise AssertionError(f"cannot wait for the deletion of {kind} {name}: it has never existed")
-        with self._recorded_wait(self._subject(kind, namespace or "default", name), "for its deletion"):
+        with self._recorded_wait(self._subject(kind, namespace or "default", name), "for its deletion", "get"):
             for _ in waiting.attempts(self.timeout if timeout is None else timeout):
                 if (obj := self._find(path)) is None:
                     return
@@ -240,9 +240,9 @@ class Client:
         return Subject(resource.kind, namespace if resource.namespaced else "", name, mapping.group, resource.plural)
 
     @contextmanager
-    def _recorded_wait(self, subject: Subject, goal: str) -> Iterator[None]:
+    def _recorded_wait(self, subject: Subject, goal: str, verb: str = "") -> Iterator[None]:
         """Add a ``with`` block to the trace as a wait. Any exception is a failure, also that of pytest-timeout."""
-        wait = Wait(subject, goal, time.time(), has_failed=True)
+        wait = Wait(subject, goal, time.time(), has_failed=True, verb=verb)
         try:
             yield
             wait.has_failed = False
@@ -282,8 +282,12 @@ class Client:
             raise ValueError("name must not be empty")
         return self._resolve(kind).path(namespace or "default", name, subresource)
 
+    def _poll(self, path: str) -> Response:
+        """Send a read that the test has not asked for itself, and that the trace therefore leaves out."""
+        return self._backend.run(self._backend.request("GET", path, b"", JSON, is_poll=True))
+
     def _find(self, path: str) -> JsonObject | None:
-        response = self._backend.run(self._backend.request("GET", path, b"", JSON, is_poll=True))
+        response = self._poll(path)
         return None if response.code == 404 else self._checked(response)
 
     def _checked(self, response: Response) -> JsonObject:
@@ -330,7 +334,7 @@ class Client:
 
         No polling is needed, because writing a CRD waits for its status to be updated.
         """
-        crd = self.get(CUSTOM_RESOURCE_DEFINITION.plural, name)
+        crd = self._checked(self._poll(self._object_path(CUSTOM_RESOURCE_DEFINITION.plural, "", name)))
         for condition in crd["status"].get("conditions") or ():
             if condition["type"] in ("NamesAccepted", "Established") and condition["status"] != "True":
                 raise Rejected(failure(409, condition["reason"], f"CRD {name}: {condition['message']}"))

@@ -13,7 +13,7 @@ from crdkit.apiserver.observability.request_tracer import decode_body
 from crdkit.apiserver.test_hooks.matching import target_of
 from crdkit.apiserver.test_hooks.roles import minimal_roles
 from crdkit.apiserver.trace.entries import Category, RequestEntry, Subject, Wait
-from crdkit.testing import waiting
+from crdkit.testing import loops, waiting
 from crdkit.testing.client import Client, Match
 from crdkit.testing.errors import WaitTimeout
 
@@ -87,6 +87,9 @@ def _public(request: RequestEntry) -> RecordedRequest:
 class RecordingClient(Client):
     """The methods of `crdkit.testing.Server` that inspect the requests which an operator or other client has sent."""
 
+    _loop_free_time = 0.0
+    """When `wait_until_idle` last found that what looked like a loop was none."""
+
     def requests(self, **match: Unpack[Match]) -> list[RecordedRequest]:
         """Return the requests that clients have sent since the last reset or `clear_requests`, oldest first.
 
@@ -128,6 +131,9 @@ class RecordingClient(Client):
     def wait_until_idle(self, quiet: float = 2.0, *, timeout: float | None = None, **match: Unpack[Match]) -> None:
         """Wait until clients have sent no write for ``quiet`` seconds, which shows that an operator has settled.
 
+        If a client has already written one object again and again at longer intervals, without a write of this
+        server's methods between them, this also waits until its next write is overdue.
+
         Timestamps have whole seconds, so an operator that sets one on each pass changes its object about once a
         second. A ``quiet`` below the default can miss that loop.
 
@@ -135,22 +141,39 @@ class RecordingClient(Client):
         leader election renews forever, count only if ``kind`` is given. Raises `WaitTimeout` if writes continue for
         more than ``timeout`` seconds (by default the server's).
         """
-        seen = 0
+        matcher = self._matcher({"verb": "write", **match})
+
+        def counted(requests: Sequence[RequestEntry]) -> list[RequestEntry]:
+            return [
+                request for request in matcher.select(requests) if "kind" in match or request.info.resource != "leases"
+            ]
+
+        trace = self._backend.trace
         start = time.time()
         last_write = time.monotonic()
-        criteria: Match = {"verb": "write", **match}
-        for _ in waiting.attempts(quiet + (self.timeout if timeout is None else timeout)):
-            writes = [
-                request for request in self._recorded(criteria) if "kind" in match or request.info.resource != "leases"
-            ]
+        deadline = last_write + (self.timeout if timeout is None else timeout)
+        seen = None
+        due = 0.0
+        while True:
+            writes = counted(self._backend.call(trace.requests))
             if len(writes) != seen:
+                if seen is not None and time.monotonic() > deadline:
+                    break
                 seen, last_write = len(writes), time.monotonic()
-            elif time.monotonic() - last_write >= quiet:
+                # The requests that a test has cleared show a loop too.
+                earlier = [request for request in trace.kept_requests() if request.time > self._loop_free_time]
+                due = last_write + loops.next_write_time(counted(earlier), earlier) - time.time()
+            elif time.monotonic() >= max(last_write + quiet, due):
+                if due > last_write + quiet:  # This long pause must not make the next call wait even longer.
+                    self._loop_free_time = time.time()
                 return
+            time.sleep(waiting.POLL_SECONDS)
         self._record(Wait(_most_written(writes), "for clients to stop writing", start, has_failed=True))
         frequent = Counter(repr(_public(write)) for write in writes).most_common(_SHOWN_WRITES)
         lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
-        raise WaitTimeout("\n  ".join([f"clients kept writing, without a pause of {quiet:g}s", *lines]))
+        raise WaitTimeout(
+            "\n  ".join([f"clients kept writing, without a pause of {max(quiet, due - last_write):.3g}s", *lines])
+        )
 
     def minimal_role(self, *, user: str | None = None, name: str = "operator", cluster_wide: bool = False) -> str:
         """Return YAML for the smallest ClusterRole and Roles that would allow the requests that clients have sent.

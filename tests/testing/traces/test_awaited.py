@@ -37,7 +37,7 @@ def test_deployment_that_is_read_for_minutes_comes_before_the_errors_of_the_clea
         "Waited for:",
         "Deployment default/web: read 75 times in 148.0s by suite",
         "created with spec.replicas = 1 (create by operator)",
-        "Nothing was written during the wait. No watch received the last change.",
+        "The object was not written during the wait. No watch received the last change.",
         "Facts:",
         "501 get /proxy Node a by suite: no",
     ]
@@ -62,7 +62,7 @@ def test_loop_does_not_push_out_the_edit_and_the_rejection_before_it(trace: Sect
     assert details(trace) == [
         "created with spec.lines = 1 (create by suite)",
         "rejected with 422: spec.lines: 1 -> -1 (patch by operator)",
-        "status.seen: 297 -> 298 (update /status by operator)",
+        "[after 297 changes not shown] status.seen: 297 -> 298 (update /status by operator)",
         "status.seen: 298 -> 299 (update /status by operator)",
     ]
 
@@ -85,7 +85,7 @@ def test_writes_that_change_nothing_are_counted_and_are_writes(trace: SectionBui
     trace.poll(1, 5)
     assert details(trace)[1:] == [
         "changed nothing, since the patch was empty (patch by operator, 2 times)",
-        "Nothing changed during the wait. No watch received the last change.",
+        "The object did not change during the wait. No watch received the last change.",
     ]
 
 
@@ -93,7 +93,9 @@ def test_watch_that_received_the_last_change(trace: SectionBuilder) -> None:
     trace.write(0, {})
     trace.add("delivery", 0, client="operator", name="", revisions=[trace.revision])
     trace.poll(1, 5)
-    assert details(trace)[-1] == "Nothing was written during the wait. The last change reached a watch of operator."
+    assert (
+        details(trace)[-1] == "The object was not written during the wait. The last change reached a watch of operator."
+    )
 
 
 def test_watches_that_missed_the_last_change_are_described(trace: SectionBuilder) -> None:
@@ -207,7 +209,7 @@ def test_object_that_was_in_a_list_for_a_moment_is_shown(trace: SectionBuilder) 
     for time, app in ((0, "db"), (3, "web"), (3.1, "db"), (4, "other")):
         trace.write(time, labels(app=app))
     trace.poll(2, 5, **LIST)
-    assert 'default/a: metadata.labels.app: "web" -> "db" (update by operator)' in details(trace)
+    assert details(trace)[1].endswith('default/a: metadata.labels.app: "web" -> "db" (update by operator)')
 
 
 def test_nothing_is_claimed_about_a_list_with_a_field_selector(trace: SectionBuilder) -> None:

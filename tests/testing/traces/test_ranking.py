@@ -40,14 +40,14 @@ def test_missing_object_is_preferred_among_those_of_one_assertion(trace: Section
     assert waited_for(trace) == ["a", "b", "d"]
 
 
-def test_timeout_and_then_a_test_are_preferred_to_an_operator(trace: SectionBuilder) -> None:
+def test_timeout_is_preferred_and_an_operator_does_not_wait(trace: SectionBuilder) -> None:
     trace.poll(0, 60, name="operator", user="system:serviceaccount:a:b")
-    assert waited_for(trace) == ["operator"]
+    assert waited_for(trace) == []
     trace.poll(0, 5, name="test")
     assert waited_for(trace) == ["test"]
     trace.add("wait", 6, name="timeout", seconds=0.5, failed=True)
     assert waited_for(trace) == ["timeout"]
-    assert "Left out: other waits (2)." in trace.summary()
+    assert "Left out: other waits (1)." in trace.summary()
     trace.poll(7, 11, name="later")
     assert waited_for(trace) == ["later", "timeout"]
 
@@ -81,7 +81,7 @@ def test_fields_with_digits_are_no_values(trace: SectionBuilder) -> None:
 def test_object_of_the_wait_comes_first_and_then_its_time(trace: SectionBuilder) -> None:
     trace.write(0, {})
     trace.request(1, "patch", 422, message="own")
-    trace.request(12, "patch", 422, name="b", message="meanwhile")
+    trace.request(12, "patch", 422, name="b", message="meanwhile", client="operator")
     trace.request(30, "patch", 422, name="c", message="later")
     trace.poll(10, 15)
     assert [line.rpartition(" ")[2] for line in facts(trace)] == ["own", "meanwhile", "later"]

@@ -63,7 +63,8 @@ def cluster(simulating_server: Server) -> Server:
 
 
 def printed(server: Server) -> list[str]:
-    return without_clock(server.summary())
+    """Return the summary without what was read last."""
+    return without_clock(re.sub(r"Read last:\n(?:  .*\n?)*", "", server.summary()))
 
 
 def facts(server: Server, pattern: str = "") -> list[str]:
@@ -72,7 +73,8 @@ def facts(server: Server, pattern: str = "") -> list[str]:
     section = LiveSection(backend.server, backend.settings, backend.simulation, "", first_number=0)
     sections = reading.parse(backend.run(section.capture(has_failed=True)).lines)
     positions = {line: position for position, line in enumerate(sections[0].lines)}
-    found = [fact for topic in summary.summarize(sections).topics for fact in topic.facts]
+    topics = [topic for topic in summary.summarize(sections).topics if topic.heading != "Read last"]
+    found = [fact for topic in topics for fact in topic.facts]
     found.sort(key=lambda fact: positions.get(cast("Any", fact.example), 0))
     return [text for fact in found if re.search(pattern, text := without_clock(fact.text)[0])]
 
@@ -232,7 +234,7 @@ def test_text_of_clients_is_escaped(server: Server, http: httpx2.Client) -> None
     http.post(KITES, content=json.dumps(kite(**{"\x1b[2J\n::error::\u202e": 1})))
     http.get(f"{CONFIG_MAPS}/%1b%5b2J%0a%ff%23%23%5bgroup%5d")
     text = server.summary()
-    assert len(text.splitlines()) == 3
+    assert len(printed(server)) == 3
     assert all(line.isprintable() and "##[" not in line for line in text.splitlines())
 
 
@@ -519,7 +521,7 @@ def test_wait_shows_the_writes_that_had_no_effect(server: Server, http: httpx2.C
         "created with spec.lines = 2 (create by crdkit-testing)",
         "changed nothing, since the patch was empty (patch by operator)",
         "rejected with 409: status.a = 1 (patch /status by operator)",
-        "Nothing was written during the wait. No watch received the last change.",
+        "The object was not written during the wait. No watch received the last change.",
     ]
 
 

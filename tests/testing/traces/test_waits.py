@@ -66,28 +66,30 @@ def test_own_edit_begins_another_wait(trace: SectionBuilder) -> None:
     assert found(trace) == [(4.5, 15), (0.5, 4)]
 
 
-def test_new_object_does_not_end_the_wait_for_a_list(trace: SectionBuilder) -> None:
+def test_new_object_of_an_operator_does_not_end_the_wait_for_a_list(trace: SectionBuilder) -> None:
     trace.poll(0, 4, verb="list", name="", labelSelector="app=web")
+    trace.request(0, "watch", name="", resource="others")
     trace.write(2.2, {}, "suite")
     assert found(trace) == [(0, 4)]
 
 
 @pytest.mark.parametrize("manager", ["operator", "suite"])
 def test_object_that_keeps_changing_has_one_wait(trace: SectionBuilder, manager: str) -> None:
+    trace.request(0, "watch", name="", resource="others")  # Under envtest, the operator has the name of the suite.
     for number in range(20):
         trace.write(number * 1.1, {"status": {"time": number}}, manager)
     trace.poll(1, 21)
     assert found(trace) == [(1, 21)]
 
 
-def test_short_wait_that_sees_a_change_is_left_out(trace: SectionBuilder) -> None:
+def test_wait_that_sees_a_change_is_left_out(trace: SectionBuilder) -> None:
     trace.write(0, {})
     trace.poll(0.5, 2.5)
     trace.write(2.4, None)
     assert found(trace) == []
 
 
-@pytest.mark.parametrize(("end", "deletion", "count"), [(5, None, 0), (36, 35.2, 0), (30, None, 1)])
+@pytest.mark.parametrize(("end", "deletion", "count"), [(35.5, 35.2, 0), (30, None, 1)])
 def test_wait_for_a_deleted_namespace_counts_only_if_that_stays(
     trace: SectionBuilder, end: float, deletion: float | None, count: int
 ) -> None:
@@ -129,3 +131,63 @@ def test_wait_method_counts_however_short_if_it_timed_out(trace: SectionBuilder)
     trace.add("wait", 1, seconds=0.1)
     trace.add("wait", 2, seconds=0.1, failed=True)
     assert found(trace) == [(1.9, 2)]
+
+
+@pytest.mark.parametrize("is_controller", [False, True])
+@pytest.mark.parametrize("name", ["a", "other"])
+@pytest.mark.parametrize("interval", [0.1, 2.5])
+def test_read_before_each_own_write_is_no_wait(
+    trace: SectionBuilder, is_controller: bool, name: str, interval: float
+) -> None:
+    if is_controller:
+        trace.request(0, "watch", name="", resource="others")
+    for number in range(1, 30):
+        trace.request(number * interval, "get")
+        trace.request(number * interval + 0.01, "patch", name=name)
+    assert found(trace) == []
+
+
+def test_list_with_which_a_watch_begins_is_no_wait(trace: SectionBuilder) -> None:
+    for second in range(5):
+        trace.request(second, "list", name="")
+        trace.request(second + 0.01, "watch", name="")
+    assert found(trace) == []
+    assert not [line for line in trace.summary() if line.startswith("Read last")]
+
+
+def test_retries_with_a_backoff_are_no_wait(trace: SectionBuilder) -> None:
+    for attempt in range(10):
+        trace.request(0.005 * 2**attempt, "get", 404)
+    assert found(trace) == []
+
+
+def test_poll_that_reads_twice_in_each_round_is_a_wait(trace: SectionBuilder) -> None:
+    trace.poll(0, 5, 1)
+    trace.poll(0.01, 5.01, 1)
+    assert found(trace) == [(0, 5.01)]
+
+
+def test_test_in_another_namespace_does_not_end_a_wait(trace: SectionBuilder) -> None:
+    trace.poll(0, 5)
+    trace.request(2.2, "create", namespace="other")
+    assert found(trace) == [(0, 5)]
+
+
+def test_controller_that_watches_its_configuration_does_not_wait(trace: SectionBuilder) -> None:
+    trace.request(0, "watch", name="")
+    trace.add("delivery", 60, ended=True, seconds=60, user="admin", client="suite")
+    assert found(trace) == []
+
+
+def test_without_a_wait_the_object_that_was_read_last_is_shown(trace: SectionBuilder) -> None:
+    trace.write(0, {"spec": {"lines": 1}})
+    trace.request(1, "get", name="earlier")
+    trace.request(2, "get")
+    trace.request(2.1, "get", name="other", user="system:serviceaccount:a:b")
+    trace.write(2.2, {"spec": {"lines": 2}})
+    assert trace.summary() == [
+        "Read last:",
+        "Kite default/a: the last read by suite",
+        "created with spec.lines = 1 (create by operator)",
+        "afterwards: spec.lines: 1 -> 2 (update by operator)",
+    ]

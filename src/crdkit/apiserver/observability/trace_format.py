@@ -78,8 +78,9 @@ def _delivery_line(delivery: Delivery) -> lines.Delivery:
 
 
 def _wait_line(wait: Wait) -> lines.Wait:
-    seconds = round(wait.time - wait.start, 6)
-    return lines.Wait(message=wait.message, seconds=seconds or 0, failed=wait.has_failed, **wait.subject._asdict())
+    seconds = round(wait.time - wait.start, 6) or 0
+    subject = wait.subject._asdict()
+    return lines.Wait(verb=wait.verb, message=wait.message, seconds=seconds, failed=wait.has_failed, **subject)
 
 
 def _request_line(request: RequestEntry) -> lines.Request:

@@ -62,6 +62,7 @@ _RE2_QUOTES: Final = rb"""(?:[\\'"$;]|%5C|%2[27]|&quot;|&#3[49];|&#x27;|\\(?:\n|
 """Matches what quoting puts around a character, as in ``'"'"'``, also if that is quoted again, and YAML's fold."""
 _ELLIPSIS: Final = re.compile(rb"\.{3,}+|\xe2\x80\xa6")
 _SHORT_ESCAPE: Final = re.compile(rb"\\(?:x[0-9a-f]{0,2}|u[0-9a-f]{0,4}|[nrt])|%[0-9A-F]{0,2}")
+_ESCAPE_END: Final = re.compile(rb"[nrtux]?[0-9a-fA-F]{0,4}")
 _BYTE_LIST: Final = re.compile(rb"\b(?:0x[0-9a-f]{1,2}+|[0-9]{1,3}+)(?>,? (?:0x[0-9a-f]{1,2}+|[0-9]{1,3}+)\b){5,}+")
 _NUMBER: Final = re.compile(rb"\w++")
 _BASE64: Final = re.compile(rb"[A-Za-z0-9+/]")
@@ -236,6 +237,10 @@ def _end_of(pattern: re.Pattern[bytes], data: bytes, position: int) -> int:
     return match.end() if match else position
 
 
+def _touches_ellipsis(data: bytes, start: int, end: int) -> bool:
+    return _ELLIPSIS.search(data[max(start - 6, 0) : start] + b" " + data[end : end + 6]) is not None
+
+
 def _follow(runs: bytes, offset: int, data: bytes, span: range, gap: re.Pattern[bytes]) -> tuple[int, list[int]]:
     """Return the offset up to which some runs agree with a span of a text, and the positions at which that may end.
 
@@ -289,7 +294,7 @@ class _Text:
             return None  # It is a part of a name, such as postgres-0, or of a longer word.
         first = [edge for start in starts if not low and (edge := needle.with_start(data, start)) is not None]
         last = [edge for end in ends if high == len(runs) and (edge := needle.with_end(data, end)) is not None]
-        is_cut = not (first and last) and _ELLIPSIS.search(data[max(start - 6, 0) : start] + b" " + data[end : end + 6])
+        is_cut = not (first and last) and _touches_ellipsis(data, start, end)
         if not ((first and last) or is_cut or needle.is_shown_by(low, high)):
             return None
         start, end = min(first, default=start), max(last, default=end)
@@ -353,6 +358,9 @@ class Finder(Generic[T]):
             decoded = bytes(int(number[0], 16 if b"x" in number[0] else 10) % 256 for number in numbers)
             for start, end, label in self._in_text(decoded):
                 yield Copy(numbers[start].start(), numbers[end - 1].end(), label)
+            if _touches_ellipsis(data, *match.span()):  # The number next to it may be cut too.
+                for copy in self._remnants(b"...%s%s%s..." % (decoded[1:], b" " * _MAX_REMNANT_BYTES, decoded[:-1])):
+                    yield Copy(*match.span(), copy.label)
 
     def _in_text(self, data: bytes) -> Iterator[Copy[T]]:
         for program in self._probes.programs:
@@ -393,7 +401,10 @@ class Finder(Generic[T]):
             for text in _readings(data[max(before, start - _MAX_REMNANT_BYTES) : start]):
                 if found := _remnant(text, self._beginnings):
                     yield Copy(start - found.end, start - found.start, found.label)
-            for text in _readings(data[end : min(after, end + _MAX_REMNANT_BYTES)]):
+            rest = data[end : min(after, end + _MAX_REMNANT_BYTES)]
+            # The cut can be inside an escape.
+            skips = range(_end_of(_ESCAPE_END, rest, 0) + 1)
+            for text in {text for skip in skips for text in _readings(b" " * skip + rest[skip:])}:
                 if found := _remnant(text[::-1], self._ends):
                     yield Copy(end + found.start, end + found.end, found.label)
 

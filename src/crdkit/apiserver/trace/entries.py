@@ -210,6 +210,8 @@ class Wait(TraceEntry):
     start: float
     """When the wait began, in Unix seconds."""
     has_failed: bool
+    verb: str = ""
+    """``get`` if the method has read its subject."""
 
 
 class Category(enum.StrEnum):

@@ -62,7 +62,7 @@ _ENCODED_KEYS: Final = [base64.b64encode(b"-----BEGIN %sPRIVATE KEY" % name)[:28
 _CREDENTIAL: Final = re.compile(
     b"|".join(
         [
-            rb"eyJ[\w-]{10,}+(?:\.[\w-]*+){0,2}",
+            rb"eyJ[\w-]{10,}+(?:\.[\w-]*+){0,2}=*+",
             rb"-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----(?>[^-]++|-(?!----))*+-----END [A-Z ]{1,40}-----",
             rb"-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----(?>(?>\s|\\++[nrt])*+[\w+/=]{16,}+)*+",  # One that was cut off.
             *(prefix + rb"[\w+/=]*+" for prefix in _ENCODED_KEYS),

@@ -202,8 +202,11 @@ class Trace:
 
     def latest_requests(self) -> list[RequestEntry]:
         """Return the requests of clients and tests since `forget_requests` that are still kept. This is thread-safe."""
-        requests = cast("list[RequestEntry]", list(self._requests.entries.copy()))
-        return [request for request in requests if request.number >= self._first_request]
+        return [request for request in self.kept_requests() if request.number >= self._first_request]
+
+    def kept_requests(self) -> list[RequestEntry]:
+        """Return the latest requests of clients and tests, also from before `forget_requests`. This is thread-safe."""
+        return cast("list[RequestEntry]", list(self._requests.entries.copy()))
 
     def latest_notes(self) -> list[Note]:
         """Return the notes that have not been thinned out. This is thread-safe."""

@@ -1,4 +1,4 @@
-"""Describes a wait: the last writes of its object, or why there was none.
+"""Describes a wait or a single read: the last writes of its object, or why there was none.
 
 The last state of the object is not shown, since a test framework prints that. What it cannot know is who wrote the
 object when, which writes were rejected or changed nothing, and whether a watch has received them.
@@ -6,7 +6,7 @@ object when, which writes were rejected or changed nothing, and whether a watch 
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from typing import Final, NamedTuple
@@ -71,10 +71,13 @@ def describe(period: Period, *, is_first: bool) -> Awaited:
     writes = _last_writes(period, object_ids, _WRITES_OF_FIRST if is_first else _WRITES_OF_OTHERS)
     if is_missing and writes and writes[-1].line is index.last_change(target.object_id, period.end):
         writes.pop()  # The sentence about the missing object has its deletion.
-    details = [_describe_write(write, "" if is_single else object_name(write.line)) for write in writes]
+    details = [
+        _describe_write(write, "" if is_single else object_name(write.line), skipped)
+        for write, skipped in zip(writes, _skipped(writes, period, object_ids), strict=True)
+    ]
     if is_missing:
         details += _about_missing_object(period)
-    elif target.name or states:
+    elif period.is_wait and (target.name or states):
         details += _about_silence(period, object_ids)
     if not target.name and selection.is_known:
         details += _about_near_matches(period, selection, is_empty=not states)
@@ -105,9 +108,11 @@ def _headline(period: Period) -> str:
     if isinstance(target, Request) and not target.name:
         subject += _selectors(target)
     prefix = f"{clock(period.start)} {subject}:" if subject else clock(period.start)
+    if not period.is_wait:
+        text = f"{prefix} the last read by {'a wait method' if isinstance(target, Wait) else program_of(target)}"
+        return f"{text}, which got {target.code}" if isinstance(target, Request) and target.code >= 400 else text
     if isinstance(target, Wait):
-        outcome = "failed" if target.failed else "succeeded"
-        return f"{prefix} the test waited {period.seconds:.1f}s {target.message}, and {outcome}"
+        return f"{prefix} the test waited {period.seconds:.1f}s {target.message}, and failed"
     if isinstance(target, Delivery):
         return f"{prefix} watched for {period.seconds:.1f}s by {program_of(target)}"
     text = f"{prefix} read {period.reads:,} times in {period.seconds:.1f}s by {program_of(target)}"
@@ -186,6 +191,16 @@ def _last_writes(period: Period, object_ids: Sequence[ObjectId], count: int) -> 
     return sorted(shown, key=lambda write: write.line.time)
 
 
+def _skipped(writes: Sequence[_Write], period: Period, object_ids: Sequence[ObjectId]) -> list[int]:
+    """Return how many changes of some objects come before each of some writes, after the one before it."""
+    shown = {write.line for write in writes}
+    counts = [0] * (len(writes) + 1)
+    for change in (change for object_id in object_ids for change in period.source.histories.get(object_id, ())):
+        position = bisect_left(writes, change.time, key=lambda write: write.line.time)
+        counts[position] += change.repeats if change in shown else change.count
+    return counts[:-1]
+
+
 def _outcome(request: Request) -> Hashable:
     message = without_values(request.message, request.name)
     paths = tuple(field.path for field in fields.attempted_fields(request))
@@ -198,10 +213,15 @@ def _likeness(change: ChangeLine, index: Index) -> Hashable:
     return program_of(change), action_of(change), tuple(index.changed_paths(change))
 
 
-def _describe_write(write: _Write, subject: str) -> str:
-    """Return a line with the time, the fields and the writer of a write, and with a ``subject`` if that is given."""
+def _describe_write(write: _Write, subject: str, skipped: int = 0) -> str:
+    """Return a line with the time, the fields and the writer of a write, and with a ``subject`` if that is given.
+
+    ``skipped`` is the number of changes before it that no line shows.
+    """
     line = write.line
     head = f"{subject}: " if subject else ""
+    if skipped:
+        head = f"[after {skipped:,} {'change' if skipped == 1 else 'changes'} not shown] {head}"
     if isinstance(line, ChangeLine) and line.operation == "delete":
         return f"{clock(line.time)} {head}{absence.describe_deletion(line)}"
     action = action_of(line) or "write"
@@ -273,11 +293,13 @@ def _about_trigger(trigger: ChangeLine, period: Period) -> Iterator[str]:
     index = period.source
     name = index.name_of(trigger)
     subject = f"{name.kind} {path_of(trigger.object_id, period.target.namespace)}"
-    moment = "before the wait" if trigger.time <= period.start else "meanwhile"
+    moment = "meanwhile" if trigger.time > period.start else "before the wait" if period.is_wait else "before the read"
     yield _describe_write(_Write(trigger, [trigger]), f"{moment}, {subject}")
     last = index.last_change(trigger.object_id, period.end)
     if last and last is not trigger:
-        yield _describe_write(_Write(last, [last]), f"later, {subject}")
+        history = index.histories[trigger.object_id]
+        skipped = sum(change.count for change in history if trigger.time < change.time <= last.time) - 1
+        yield _describe_write(_Write(last, [last]), f"later, {subject}", max(skipped, 0))
     else:
         yield _describe_delivery(trigger, index, "that change")
 
@@ -319,8 +341,10 @@ def _about_silence(period: Period, object_ids: Sequence[ObjectId]) -> Iterator[s
         yield "The trace is incomplete, and has no change during the wait."
         return
     has_writes = any(request.time > period.start for request in _requests(period, object_ids))
-    subject = "Nothing" if period.target.name else "Nothing in the list"
-    silence = f"{subject} {'changed' if has_writes else 'was written'} during the wait."
+    if period.target.name:
+        silence = f"The object {'did not change' if has_writes else 'was not written'} during the wait."
+    else:
+        silence = f"Nothing in the list {'changed' if has_writes else 'was written'} during the wait."
     yield f"{silence} {_describe_delivery(last, index, 'the last change')}" if last else silence
 
 

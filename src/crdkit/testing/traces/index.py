@@ -143,15 +143,17 @@ class Index:
             return "since the server was reset"
         return "since the test began" if self.section.begins_later else "since the trace began"
 
+    def changes_of_list(self, line: Line) -> Sequence[ChangeLine]:
+        """Return the changes of the resource in a line, in its namespace if it has one."""
+        return self._by_collection.get(line.object_id[:3], ())
+
     @cached_property
-    def deletions(self) -> dict[tuple[str, str, str], list[ChangeLine]]:
-        """The deletions by group, resource and namespace. Each is also listed under the empty namespace."""
+    def _by_collection(self) -> dict[tuple[str, str, str], list[ChangeLine]]:
         result = defaultdict(list)
         for change in self.changes:
-            if change.operation == "delete":
-                for namespace in {change.namespace, ""}:
-                    result[*change.object_id[:2], namespace].append(change)
-        return dict(result)
+            for namespace in {change.namespace, ""}:
+                result[*change.object_id[:2], namespace].append(change)
+        return result
 
 
 def changes_nothing(request: Request) -> bool:

@@ -1,4 +1,4 @@
-"""Summarizes a trace: what was waited for, and then the other facts in the order of their rank.
+"""Summarizes a trace: what was waited for or read last, and then the other facts in the order of their rank.
 
 The other modules report everything that they find. Only this one decides the order and what is printed, and
 it counts what it leaves out. It never concludes that something is over, stuck or the cause.
@@ -63,6 +63,7 @@ _CAVEATS: Final[Mapping[str, str]] = {
     Category.CRASH: "{}",
 }
 _WAITS: Final = "Waited for"
+_LAST_READS: Final = "Read last"
 _FACTS: Final = "Facts"
 _NOT_SIMULATED: Final = "Not simulated"
 _NOTHING: Final = "The trace has no rejected request or dropped field, and no wait was recognized."
@@ -97,13 +98,20 @@ def summarize(sections: Sequence[Section]) -> Summary:
     """Return all facts about some sections. Similar ones share a line, also across sections."""
     with paused_garbage_collection():
         indexes = list(map(Index, sections))
-        all_periods = [period for index in indexes for period in waits.periods(index)]
+        clients = list(map(waits.Clients, indexes))
+        all_periods = [period for each in clients for period in each.waits()]
         periods = _longest(all_periods)
         described = [awaited.describe(period, is_first=period is periods[0]) for period in periods]
-        names = {name for wait in described for name in wait.names}
+        last_reads = _last_reads(clients, periods)
+        reads = [awaited.describe(read, is_first=not periods and read is last_reads[-1]) for read in last_reads]
+        names = {name for wait in (*described, *reads) for name in wait.names}
         findings = [finding for index in indexes for find in _FINDERS for finding in find(index)]
         findings = [finding for finding in findings if not any(_is_read_of(period, finding) for period in periods)]
-        topics = [Topic(_WAITS, [wait.fact for wait in described], len(described)), *_ranked(findings, periods, names)]
+        topics = [
+            Topic(_WAITS, [wait.fact for wait in described], len(described)),
+            Topic(_LAST_READS, [read.fact for read in reads], len(reads)),
+            *_ranked(findings, periods, names),
+        ]
     omissions = [f"other waits ({len(all_periods) - len(periods):,})"] if len(all_periods) > len(periods) else []
     if omitted := sum(section.omitted for section in sections):
         omissions.append(f"{omitted:,} old entries that no longer fitted into the trace")
@@ -115,8 +123,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
 def _longest(periods: Sequence[Period]) -> list[Period]:
     """Return the longest waits for different targets, preferring those that are known to have failed."""
     last_failure = max((period.end for period in periods if period.has_failed), default=0)
-    later = [period for period in periods if period.has_failed or period.end > last_failure]
-    candidates = [period for period in later if not period.is_by_service_account] or later
+    candidates = [period for period in periods if period.has_failed or period.end > last_failure]
     # A test may expect a wait to fail and go on, so the last failure comes first.
     failed = sorted((period for period in candidates if period.has_failed), key=lambda period: -period.end)
     remaining = sorted((period for period in candidates if not period.has_failed), key=lambda period: -period.seconds)
@@ -125,12 +132,23 @@ def _longest(periods: Sequence[Period]) -> list[Period]:
     if not distinct:
         return []
     first, *others = distinct
-    # An operator can watch its configuration for the whole run. A wait that saw a change has probably succeeded.
+    # A client can watch its configuration for the whole run.
     minimum = max((period.seconds for period in distinct if period.reads), default=0) * _MIN_SHARE_OF_LONGEST
-    others = [period for period in others if period.has_failed or (period.seconds >= minimum and not period.saw_change)]
+    others = [period for period in others if period.has_failed or period.seconds >= minimum]
     # KUTTL reads all objects of an assertion for the same time, although one of them is missing.
     others.sort(key=lambda period: (not period.has_failed, not period.has_failed_read))
     return sorted([first, *others[: _MAX_WAITS - 1]], key=lambda period: -period.seconds)
+
+
+def _last_reads(clients: Sequence[waits.Clients], periods: Sequence[Period]) -> list[Period]:
+    """Return what was read last. If there are waits, that is only what a single failed test has read after them."""
+    reads = max((each.last_reads() for each in clients), key=lambda reads: [read.end for read in reads], default=[])
+    if not periods:
+        return reads
+    end = max(period.end for period in periods)
+    awaited_ids = {period.target.object_id for period in periods}
+    later = (read for read in reads[-1:] if read.end > end and read.target.object_id not in awaited_ids)
+    return [read for read in later if read.source.section.failure and len(periods) < _MAX_WAITS]
 
 
 def _is_read_of(period: Period, finding: Finding) -> bool:
@@ -198,7 +216,7 @@ def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
     lines = [] if any(topic.heading != _NOT_SIMULATED for topic in summary.topics) else [_NOTHING]
     omissions = []
     for topic in summary.topics:
-        if topic.heading == _WAITS:
+        if topic.heading in (_WAITS, _LAST_READS):
             lines.append(f"{topic.heading}:")
             for fact in topic.facts:
                 lines += [f"  {fact.text}", *(f"    {text}" for text in fact.details)]

@@ -1,40 +1,38 @@
-"""Finds the periods in which a client waited for an object or a list.
+"""Finds the periods in which a client waited in vain for an object or a list, and the object that it read last.
 
-The server is not told what a test expects, but a test that times out has usually been reading one object for a long
-time. Only the wait methods of the test server record a wait themselves.
+The server is not told what a test expects, and only the wait methods of the test server record a wait themselves. Any
+other client waits if it watches one object, or *polls*: it reads at regular intervals, and does no work in between.
+
+A client that watches a collection is a *controller*, and does not wait. But under envtest, the test has the name of
+the operator. So the writes of a controller end a poll only if they edit its object, or are in step with its reads.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterator, Sequence
-from itertools import pairwise
-from typing import Final, NamedTuple
+from collections import Counter
+from collections.abc import Hashable, Iterator, Sequence
+from itertools import accumulate, pairwise
+from typing import Final, NamedTuple, TypeVar
 
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.trace.entries import Origin
-from crdkit.apiserver.trace.lines import ChangeLine, Delivery, Request, Wait
+from crdkit.apiserver.trace.lines import ChangeLine, Delivery, Line, Request, Wait
 from crdkit.testing.traces.facts import SERVICE_ACCOUNT
-from crdkit.testing.traces.index import PERIODIC, TIME, Index
+from crdkit.testing.traces.index import TIME, WRITE_VERBS, Index
 from crdkit.testing.traces.reading import Section
+
+L = TypeVar("L", bound=Line)
 
 _MIN_READS: Final = 3
 _MIN_SECONDS: Final = 0.8
-"""Gomega's Eventually gives up after one second by default."""
-_MIN_SECONDS_UNTIL_CHANGE: Final = 3.0
-"""A client that waits for a deletion while it cleans up sees a change within about two seconds."""
-_NAMESPACE_SECONDS: Final = 8.0
-"""The namespace controller takes five seconds even for an empty Namespace."""
-_MAX_PAUSE_SECONDS: Final = 2.0
-"""A longer pause between two reads ends a wait, unless the client always reads at that interval."""
-_INTERVAL_TOLERANCE: Final = 0.2
-_MIN_SHARE_OF_RUN: Final = 0.2
-"""If no edit is followed by this share of the reads, the edits are a loop and not the steps of a test."""
+"""The shortest wait, and the shortest pause that ends one. Gomega's Eventually gives up after a second by default."""
+_MAX_VARIATION: Final = 1.5
+"""The factor by which two intervals of a poll may differ."""
 
 
 class Period(NamedTuple):
-    """A wait, in Unix seconds. ``target`` is its last line, which names an object or else a list."""
+    """A wait or a single read, in Unix seconds. ``target`` is its last line, which names an object or else a list."""
 
     source: Index
     target: Request | Delivery | Wait
@@ -42,14 +40,17 @@ class Period(NamedTuple):
     end: float
     reads: int = 0
     next_change: ChangeLine | None = None
-    """The edit or the deletion that has ended the period, if the client went on reading."""
-    saw_change: bool = False
-    """Whether the client stopped reading when it saw a change, or went on until the ``next_change``."""
+    """The edit or the deletion that has ended a poll, or the first change after a single read."""
 
     @property
     def seconds(self) -> float:
         """The length of the wait in seconds."""
         return self.end - self.start
+
+    @property
+    def is_wait(self) -> bool:
+        """Whether this is more than a single read."""
+        return self.reads != 1
 
     @property
     def has_failed(self) -> bool:
@@ -61,37 +62,112 @@ class Period(NamedTuple):
         """Whether the last read was rejected, as it is for an object that does not exist."""
         return isinstance(self.target, Request) and self.target.code >= 400
 
-    @property
-    def is_by_service_account(self) -> bool:
-        """Whether the client is a ServiceAccount, which is usually an operator and not a test."""
-        return self.target.user.startswith(SERVICE_ACCOUNT)
-
 
 def find(section: Section) -> list[Period]:
     """Return the waits in a section, the longest first."""
-    return sorted(periods(Index(section)), key=lambda period: -period.seconds)
+    return sorted(Clients(Index(section)).waits(), key=lambda period: -period.seconds)
 
 
-def periods(index: Index) -> Iterator[Period]:
-    """Yield the calls of wait methods, the watches of one object, and the repeated reads that took some time."""
-    section = index.section
-    watches = [line for line in section.deliveries if line.ended and line.name and line.resource not in PERIODIC]
-    lines: list[Wait | Delivery] = [*section.waits, *watches]
-    for line in lines:
-        period = Period(index, line, line.time - line.seconds, line.time)
-        if period.has_failed or period.seconds >= _MIN_SECONDS:
-            yield period
-    reads = filter(_is_read, index.requests)
-    for series in grouped(reads, _reader_and_target).values():
-        for run in _runs(series):
-            if _is_long(run):
-                yield from (period for period in _periods_in(run, index) if not _is_cleanup(period))
+def is_edit_by(change: ChangeLine, client: Request | Delivery | Wait) -> bool:
+    """Return whether a change is a write by the client of another line, other than one of the status."""
+    return change.subresource != "status" and _client_of(change) == _client_of(client)
 
 
-def _is_read(request: Request) -> bool:
+def _client_of(line: Line) -> tuple[str, str]:
+    """Return the user and the program of a line. A change has only a field manager, which is often the same."""
+    if isinstance(line, Wait) or line.origin == Origin.TEST:
+        return "", Origin.TEST
+    return line.user, line.client if isinstance(line, Request | Delivery) else line.manager
+
+
+class Clients:
+    """What the clients of a section have read and written. A ServiceAccount is an operator and not a test."""
+
+    def __init__(self, index: Index) -> None:
+        self._index = index
+        by_verb = grouped(filter(_may_be_of_test, index.requests), lambda request: request.verb)
+        watches = by_verb.get("watch", [])
+        self._controllers = {_client_of(watch) for watch in watches if not watch.name}
+        self._watches = grouped(watches, lambda watch: (_client_of(watch), watch.object_id[:3]))
+        writes: list[Line] = [request for verb in WRITE_VERBS for request in by_verb.get(verb, ())]
+        writes += filter(_may_be_of_test, index.changes)
+        self._writes = grouped(sorted(writes, key=TIME), _client_of)
+        series = grouped(sorted([*by_verb.get("get", ()), *by_verb.get("list", ())], key=TIME), _reader_and_target)
+        self._series = [own for reads in series.values() if (own := self._without_starts_of_watches(reads))]
+
+    def waits(self) -> Iterator[Period]:
+        """Yield the wait methods that have failed, the watches of one object, and the polls that got no result."""
+        section = self._index.section
+        watches = [line for line in section.deliveries if line.ended and line.name and line.seconds >= _MIN_SECONDS]
+        lines: list[Wait | Delivery] = [wait for wait in section.waits if wait.failed]
+        lines += (line for line in watches if _may_be_of_test(line) and _client_of(line) not in self._controllers)
+        yield from (Period(self._index, line, line.time - line.seconds, line.time) for line in lines)
+        for reads in self._series:
+            for run in filter(_is_long, _runs(reads)):
+                yield from self._polls(run)
+
+    def last_reads(self) -> list[Period]:
+        """Return the last read of the test's own methods, and that of another client if it came later."""
+        reads: list[Request | Wait] = [reads[-1] for reads in self._series]
+        reads += (wait for wait in self._index.section.waits if wait.verb)
+        by_test = grouped(sorted(reads, key=TIME), lambda read: _client_of(read)[1] == Origin.TEST)
+        found = [by_test[is_test][-1] for is_test in (True, False) if is_test in by_test]
+        # An operator in the test's process can read after it, so the earlier read stays if it is of one object.
+        found = found[:1] if found and found[-1].time < found[0].time else found
+        distinct = {read.object_id: read for read in found if read.name or read is found[-1]}
+        return [
+            Period(self._index, read, read.time, read.time, 1, self._index.next_change(read.object_id, read.time))
+            for read in distinct.values()
+            # A controller looks for objects before it creates them, and a fact has each 404.
+            if not (isinstance(read, Request) and read.code >= 400 and _client_of(read) in self._controllers)
+        ]
+
+    def _without_starts_of_watches(self, reads: Sequence[Request]) -> Sequence[Request]:
+        """Return some reads of one target, without the last one before each watch of it. That is its first state."""
+        first = reads[0]
+        watches = self._watches.get((_client_of(first), first.object_id[:3]), ())
+        starts = {bisect_right(reads, watch.time, key=TIME) - 1 for watch in watches if watch.name == first.name}
+        return [read for position, read in enumerate(reads) if position not in starts] if starts else reads
+
+    def _polls(self, run: Sequence[Request]) -> Iterator[Period]:
+        """Yield the waits in a run of reads, which can go on after a timeout while the test cleans up."""
+        index, read = self._index, run[0]
+        writes = _between(self._writes.get(_client_of(read), []), read.time, run[-1].time)
+        is_controller = _client_of(read) in self._controllers
+        if is_controller:
+            ends = self._edits(read, writes)
+        else:  # KUTTL and Chainsaw run several tests at once, each in its own namespace.
+            ends = [write for write in writes if read.namespace == write.namespace or _is_for(write, read)]
+        history = index.histories.get(read.object_id, []) if read.name else index.changes_of_list(read)
+        if read.name:  # A client that goes on reading after a deletion has not waited for that.
+            deletions = (
+                change for change in _between(history, read.time, run[-2].time) if change.operation == "delete"
+            )
+            ends = sorted([*ends, *deletions], key=TIME)
+        for position, reads in grouped(run, lambda read: bisect_right(ends, read.time, key=TIME)).items():
+            if not (_is_long(reads) and _is_regular(reads)) or (is_controller and _is_in_step(reads, writes)):
+                continue
+            if not _ends_with_change(reads, history):
+                has_edit = position < len(ends) and _is_for(ends[position], read)
+                edit = index.next_change(ends[position].object_id, reads[-1].time) if has_edit else None
+                yield Period(index, reads[-1], reads[0].time, reads[-1].time, _count(reads), edit)
+
+    def _edits(self, read: Request, writes: Sequence[Line]) -> list[Line]:
+        """Return the edits of a read's target that may be the steps of a test. One that recurs is a loop."""
+
+        def likeness(change: ChangeLine) -> Hashable:
+            return change.operation, tuple(self._index.changed_paths(change))
+
+        changes = (write for write in writes if isinstance(write, ChangeLine) and write.subresource != "status")
+        edits = [change for change in changes if _is_for(change, read) and (read.name or change.verb == "delete")]
+        counts = Counter(map(likeness, edits))
+        return [edit for edit in edits if edit.operation != "update" or counts[likeness(edit)] < _MIN_READS]
+
+
+def _may_be_of_test(line: Line) -> bool:
     # Leader election polls its Lease.
-    is_other = request.resource == "leases" or request.origin == Origin.UNAUTHENTICATED
-    return request.verb in ("get", "list") and bool(request.resource) and not is_other
+    is_other = line.resource in ("", "leases") or line.origin in (Origin.SERVER, Origin.UNAUTHENTICATED)
+    return not is_other and not line.user.startswith(SERVICE_ACCOUNT)
 
 
 def _reader_and_target(request: Request) -> tuple[str, ...]:
@@ -99,77 +175,67 @@ def _reader_and_target(request: Request) -> tuple[str, ...]:
     return request.user, request.client, *target, request.label_selector, request.field_selector
 
 
-def _is_long(reads: Sequence[Request]) -> bool:
-    return _duration(reads) >= _MIN_SECONDS and _count(reads) >= _MIN_READS
+def _is_for(write: Line, read: Request) -> bool:
+    """Return whether a write is for the object of a read, or for one that may be in its list."""
+    is_in_scope = read.namespace in ("", write.namespace) and read.name in ("", write.name)
+    return is_in_scope and write.object_id[:2] == read.object_id[:2]
+
+
+def _between(lines: Sequence[L], start: float, end: float) -> Sequence[L]:
+    return lines[bisect_right(lines, start, key=TIME) : bisect_right(lines, end, key=TIME)]
 
 
 def _count(reads: Sequence[Request]) -> int:
     return 1 + sum(read.count for read in reads[1:])
 
 
+def _is_long(reads: Sequence[Request]) -> bool:
+    return reads[-1].time - reads[0].time >= _MIN_SECONDS and _count(reads) >= _MIN_READS
+
+
+def _intervals(reads: Sequence[Request]) -> list[float]:
+    return [(later.time - earlier.time) / max(later.count, 1) for earlier, later in pairwise(reads)]
+
+
+def _are_similar(first: float, second: float) -> bool:
+    return first <= second * _MAX_VARIATION and second <= first * _MAX_VARIATION
+
+
 def _runs(reads: Sequence[Request]) -> Iterator[Sequence[Request]]:
-    """Split the reads of one target by one client at each pause."""
-    intervals = [(later.time - earlier.time) / max(later.count, 1) for earlier, later in pairwise(reads)]
+    """Split the reads of one target by one client at each pause, unless it is the usual one at that time."""
+    intervals = _intervals(reads)
     start = 0
     for position, interval in enumerate(intervals):
-        if interval <= _MAX_PAUSE_SECONDS:
+        if interval <= _MIN_SECONDS:
             continue
-        neighbors = intervals[max(position - 1, 0) : position] + intervals[position + 1 : position + 2]
-        if not any(abs(other - interval) <= interval * _INTERVAL_TOLERANCE for other in neighbors):
+        # A poll can read its object twice in each round.
+        neighbors = intervals[max(position - 2, 0) : position] + intervals[position + 1 : position + 3]
+        if not any(_are_similar(other, interval) for other in neighbors):
             yield reads[start : position + 1]
             start = position + 1
     yield reads[start:]
 
 
-def _periods_in(run: Sequence[Request], index: Index) -> Iterator[Period]:
-    """Yield the waits in a run of reads. A deletion ends one, and so does an edit by the reader itself.
-
-    The run can go on after a timeout, when the test cleans up or the next one begins. Their writes explain nothing.
-    """
-    read = run[0]
-    history = index.histories.get(read.object_id, []) if read.name else index.deletions.get(read.object_id[:3], [])
-    during = history[bisect_right(history, read.time, key=TIME) : bisect_right(history, run[-1].time, key=TIME)]
-    ends = [change for change in during if change.operation == "delete" or is_edit_by(change, read)]
-    parts = _split(run, ends)
-    if max(map(_duration, parts.values())) < _duration(run) * _MIN_SHARE_OF_RUN:
-        # Under envtest, an operator that fights over an object has the name of the test.
-        ends = [change for change in ends if change.operation == "delete" and read.name]
-        parts = _split(run, ends)
-    for position, reads in parts.items():
-        next_change = ends[position] if position < len(ends) else None
-        saw_change = next_change is not None or _ends_with_change(reads, during)
-        if _is_long(reads) and (not saw_change or _duration(reads) >= _MIN_SECONDS_UNTIL_CHANGE):
-            yield Period(index, reads[-1], reads[0].time, reads[-1].time, _count(reads), next_change, saw_change)
+def _is_regular(reads: Sequence[Request]) -> bool:
+    """Return whether half of the reads have the interval that takes most of the time. Retries and bursts do not."""
+    pairs = sorted(zip(_intervals(reads), (read.count for read in reads[1:]), strict=True))
+    totals = list(accumulate(interval * count for interval, count in pairs))
+    usual = pairs[bisect_right(totals, totals[-1] / 2)][0]
+    count = sum(count for interval, count in pairs if _are_similar(interval, usual))
+    return count + 1 >= max(_MIN_READS, _count(reads) / 2)
 
 
-def is_edit_by(change: ChangeLine, client: Request | Delivery | Wait) -> bool:
-    """Return whether a change is a write by the client of another line, other than one of the status."""
-    if change.subresource == "status":
-        return False
-    if isinstance(client, Wait) or client.origin == Origin.TEST:
-        return change.origin == Origin.TEST
-    return (change.user, change.manager) == (client.user, client.client)
-
-
-def _split(run: Sequence[Request], changes: Sequence[ChangeLine]) -> dict[int, list[Request]]:
-    """Group some reads by the number of changes before them."""
-    return grouped(run, lambda read: bisect_right(changes, read.time, key=TIME)) if changes else {0: list(run)}
-
-
-def _duration(reads: Sequence[Request]) -> float:
-    return reads[-1].time - reads[0].time
+def _is_in_step(reads: Sequence[Request], writes: Sequence[Line]) -> bool:
+    """Return whether most reads come together with writes, and with pauses between, as those of a reconciliation do."""
+    count = 0
+    for earlier, later in pairwise(reads):
+        margin = (later.time - earlier.time) / 4
+        has_pause = not _between(writes, earlier.time + margin, later.time - margin)
+        count += has_pause and bool(_between(writes, earlier.time, later.time))
+    return 3 * count >= 2 * (len(reads) - 1)  # A loop with its own pace does this for at most half of them.
 
 
 def _ends_with_change(reads: Sequence[Request], changes: Sequence[ChangeLine]) -> bool:
     """Return whether only the last of the last few reads saw a change, as when a wait succeeds."""
-    seen = [bisect_right(changes, read.time, key=TIME) for read in reads[-4:]]
-    return len(seen) > 1 and seen[0] == seen[-2] < seen[-1]
-
-
-def _is_cleanup(period: Period) -> bool:
-    """Return whether a wait was for a deleted Namespace that went away as usual, as after each test of KUTTL."""
-    object_id = period.target.object_id
-    if object_id.resource != "namespaces":
-        return False
-    is_terminating = bool(string_at(period.source.state(object_id, period.end), "metadata", "deletionTimestamp"))
-    return is_terminating and (period.next_change is not None or period.seconds < _NAMESPACE_SECONDS)
+    seen = [bisect_right(changes, read.time, key=TIME) for read in reads[-_MIN_READS - 1 :]]
+    return seen[0] == seen[-2] < seen[-1]
