@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
@@ -21,6 +22,7 @@ import (
 var (
 	garbageCollection = flag.Bool("garbage-collection", false, "the API server deletes dependents of deleted owners")
 	api               client.Client
+	config            *rest.Config
 )
 
 // TestMain starts an API server with envtest, and runs the operator against it during the tests.
@@ -29,7 +31,8 @@ func TestMain(m *testing.M) {
 	SetDefaultEventuallyTimeout(20 * time.Second)
 
 	environment := &envtest.Environment{CRDDirectoryPaths: []string{"crd.yaml"}, ErrorIfCRDPathMissing: true}
-	config, err := environment.Start()
+	var err error
+	config, err = environment.Start()
 	must(err)
 	defer func() { must(environment.Stop()) }()
 	api, err = client.New(config, client.Options{})
@@ -65,6 +68,7 @@ func deploy(t *testing.T) (*Website, *appsv1.Deployment, *corev1.Service) {
 }
 
 func TestCreatesDeploymentAndService(t *testing.T) {
+	explainFailure(t, config)
 	g := NewWithT(t)
 	_, deployment, service := deploy(t)
 
@@ -73,6 +77,7 @@ func TestCreatesDeploymentAndService(t *testing.T) {
 }
 
 func TestReportsStatus(t *testing.T) {
+	explainFailure(t, config)
 	g := NewWithT(t)
 	site, deployment, service := deploy(t)
 
@@ -86,6 +91,7 @@ func TestReportsStatus(t *testing.T) {
 }
 
 func TestRevertsManualChanges(t *testing.T) {
+	explainFailure(t, config)
 	g := NewWithT(t)
 	_, deployment, _ := deploy(t)
 
@@ -95,6 +101,7 @@ func TestRevertsManualChanges(t *testing.T) {
 }
 
 func TestRejectsLatestTag(t *testing.T) {
+	explainFailure(t, config)
 	site := &Website{Spec: WebsiteSpec{Image: "nginx:latest"}}
 	site.Namespace, site.Name = "default", "unpinned"
 
@@ -102,6 +109,7 @@ func TestRejectsLatestTag(t *testing.T) {
 }
 
 func TestDeletionRemovesDeploymentAndService(t *testing.T) {
+	explainFailure(t, config)
 	if !*garbageCollection {
 		t.Skip("run with: crdkit envtest --controllers -- go test . -garbage-collection")
 	}

@@ -107,6 +107,7 @@ class Server:
         self._services = ServiceResolver(options["service_resolver"], options["skip_unresolved_webhooks"])
         self.trace = settings.trace or _needed_trace(options)
         self.hooks = _create_hooks(self.trace) if self.trace and options["fault_injection"] else None
+        self._handlers = [create(self, settings) for create in settings.handlers]
         self._logs: dict[str, AccessLog | AuditLog] = {}
         self._observers: list[Observer] = []
         self._components = settings.components
@@ -373,6 +374,7 @@ class Server:
             _LazyHandler("/api", discovery_handler),
             _LazyHandler("/openapi", openapi_handler),
             _LazyHandler("/metrics", metrics_handler),
+            *self._handlers,
         ]
         observers: list[Observer] = [metrics, *self._observers]
         filters = list(self._filters)

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
@@ -20,6 +20,7 @@ from crdkit.options.syntax import optional_path
 
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import ClusterComponents
+    from crdkit.apiserver.endpoints.messages import PathHandler
     from crdkit.apiserver.trace.lines import Start
 
 LOOPBACK: Final = "127.0.0.1"
@@ -49,6 +50,8 @@ class Settings:
     """Seconds that requests may take to finish after a signal."""
     trace: Trace | None = None
     """The trace to record in. If this is None, the server creates one only if an option needs it."""
+    handlers: Sequence[Callable[[Any, Settings], PathHandler]] = ()
+    """The functions that create the handlers of further paths, given the `Server` and these settings."""
     trace_is_part: bool = False
     """Whether the trace file is a private part of a suite's trace, which ``crdkit envtest`` finishes."""
 

@@ -155,11 +155,12 @@ def _reporting_errors(host_port: str) -> Iterator[None]:
 def with_trace(settings: Settings, report: Callable[[str], object] | None = None) -> Settings:
     """Return the settings with a trace. ``report`` gets a line at once for what a test would wait for in vain."""
     from crdkit.apiserver.trace.trace import Trace
+    from crdkit.testing.traces.endpoint import SummaryHandler
 
     trace = Trace()
     if report is not None:
         trace.listeners.append(partial(_report_if_blocked, report, set()))
-    return replace(settings, trace=trace)
+    return replace(settings, trace=trace, handlers=[partial(SummaryHandler, simulation_of(settings))])
 
 
 def _report_if_blocked(report: Callable[[str], object], reported: set[str], entry: AnyEntry) -> None:

@@ -24,6 +24,7 @@ from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.trace.trace import Trace
 from crdkit.system import SYSTEM
 from crdkit.testing.errors import NotReady
+from crdkit.testing.traces.endpoint import SummaryHandler
 from crdkit.testing.webhook_router import Route, WebhookRouter
 
 if TYPE_CHECKING:
@@ -91,7 +92,8 @@ class Backend:
         """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
         self.in_flight: set[asyncio.Timeout] = set()
         router = partial(WebhookRouter, self.webhook_routes, self.trace, self.handler_errors.append)
-        self.server = Server(replace(settings, trace=self.trace), filters=[self._track], wrap_caller=router)
+        traced = replace(settings, trace=self.trace, handlers=[partial(SummaryHandler, simulation)])
+        self.server = Server(traced, filters=[self._track], wrap_caller=router)
         assert self.server.hooks is not None
         self.injector = self.server.hooks.injector
         started: Future[Address] = Future()

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import hashlib
 import logging
-import re
 from collections import deque
 from collections.abc import Coroutine
 from contextlib import suppress
@@ -16,15 +14,13 @@ from typing import Any, Final, TypeVar
 import pytest
 from typing_extensions import override
 
-from crdkit.apiserver.observability.trace_export import Exporter
 from crdkit.testing.backend import Backend
 from crdkit.testing.traces import files, summary
-from crdkit.testing.traces.live import Capture, Failure, LiveSection, Pieces
+from crdkit.testing.traces.live import Failure, LiveSection, Pieces
 
 T = TypeVar("T")
 
 _RESPONSE_SECONDS: Final = 30.0
-_MAX_NAME_LENGTH: Final = 100
 _MAX_RECORDS: Final = 2000
 _MAX_RECORD_LENGTH: Final = 20_000
 
@@ -59,7 +55,6 @@ class TestTrace:
 
     def __init__(self, backend: Backend, title: str, path: Path) -> None:
         self._backend = backend
-        self._title = title
         self._path = path
         self._section = LiveSection(backend.server, backend.settings, backend.simulation, title)
         backend.call_soon(partial(backend.trace.begin_test, backend.server.registry.cache, self._section.first_number))
@@ -78,7 +73,7 @@ class TestTrace:
         if (capture := self._ask_server(capturing)) is None:
             return "There is no summary, because the server has stopped or does not respond."
         if self._footer is None:  # The teardown of a test that has failed can fail too.
-            self._footer = self._save(capture)
+            self._footer = files.save_test(self._path, capture.title, capture.lines, capture.logs)
         return "\n".join(summary.render(capture.summarize(), self._footer))
 
     def keep(self) -> list[str]:
@@ -95,7 +90,7 @@ class TestTrace:
             files.append(self._path, capture.lines, limit=files.MAX_FILE_BYTES // 2)  # The rest is for failed tests.
         except OSError as error:
             return [files.failure(self._path, error)]
-        return files.save_logs(self._log_directory(), capture.logs)
+        return files.save_logs(files.directory_of_test(self._path, capture.title), capture.logs)
 
     def caveats(self) -> list[summary.Caveat]:
         """Return the caveats about the pass of the test."""
@@ -107,22 +102,6 @@ class TestTrace:
             return self._backend.run(coroutine, _RESPONSE_SECONDS)
         except (TimeoutError, RuntimeError):
             return None
-
-    def _save(self, capture: Capture) -> list[str]:
-        """Write the files of a failed test, and return the lines that say where they are."""
-        try:
-            files.append(self._path, capture.lines)
-        except OSError as error:
-            return [files.failure(self._path, error)]
-        directory = self._log_directory()
-        logs = files.save_logs(directory, capture.logs) or files.log_location(directory, capture.logs)
-        return [*logs, files.location(self._path, Exporter(self._backend.trace).text(self._title))]
-
-    def _log_directory(self) -> Path | None:
-        readable = re.sub(r"[^\w.-]+", "-", self._title, flags=re.ASCII)[-_MAX_NAME_LENGTH:]
-        digest = hashlib.sha256(self._title.encode(errors="replace")).hexdigest()[:8]
-        root = files.log_directory(self._path)
-        return root / f"{readable}-{digest}" if root else None
 
 
 def _failure(excinfo: pytest.ExceptionInfo[BaseException], test_file: Path) -> Failure:

@@ -151,6 +151,8 @@ def _hidden_line(line: bytes, redactor: Redactor) -> bytes:
     is_secret = string_at(fields, "key").startswith(SECRET.prefix)
     for name in ("object", "previous") if is_secret else ():
         redactor.secret(mapping_at(fields, name))
+    if is_secret and redactor.find(rest := json.encode(fields | {"key": ""})) == len(rest):
+        return json.encode(fields) + b"\n"  # This saves a search of each string.
     hidden = {name: value if name in _FIXED_FIELDS else redactor.strings(value) for name, value in fields.items()}
     if details := fields.get("details"):  # A value can span several lines of a program's output.
         hidden["details"] = redactor.text("\n".join(details), keeps_lines=True).split("\n")

@@ -119,11 +119,15 @@ class Archive:
     def __init__(self) -> None:
         self.omitted = 0
         """The number of entries that are neither kept nor counted as repeats."""
+        self.newest: AnyEntry | None = None
+        """The entry with the highest number that has been added."""
         self._priority = _SeriesTable()
         self._ordinary = _SeriesTable()
 
     def add(self, entry: AnyEntry) -> None:
         """Add an entry that is newer than the similar ones."""
+        if self.newest is None or entry.number > self.newest.number:
+            self.newest = entry
         key = _series_key(entry)
         has_room = key in self._priority.series or self._priority.size < ARCHIVE_BYTES
         if has_room and _has_priority(entry):

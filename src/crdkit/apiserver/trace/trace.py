@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
+from itertools import takewhile
 from typing import Final, NamedTuple, cast
 
 from crdkit.apimachinery.gocompat import json
@@ -184,11 +185,24 @@ class Trace:
     def excerpt(self, first_number: int = 0) -> Excerpt:
         """Return the entries that are kept, from the one with some number on."""
         self._first_open = self.next_number
-        entries = [*self._archive, *map(Kept, self._requests.entries), *map(Kept, self._others.entries)]
-        selected = [kept for kept in entries if kept.entry.number >= first_number]
+        selected = self._latest(lambda entry: entry.number >= first_number)
         selected.sort(key=lambda kept: kept.entry.number)
         is_complete = len(selected) == self.next_number - first_number
         return Excerpt(selected, 0 if is_complete else self._archive.omitted)
+
+    def number_at(self, time: float) -> int:
+        """Return the number of the first entry that is kept from a time in Unix seconds on."""
+        return min(
+            (kept.entry.number for kept in self._latest(lambda entry: entry.time >= time)), default=self.next_number
+        )
+
+    def _latest(self, is_recent: Callable[[AnyEntry], bool]) -> list[Kept]:
+        """Return the recent entries in any order, without looking at the others, of which a suite has many."""
+        windows = (takewhile(is_recent, reversed(window.entries)) for window in (self._requests, self._others))
+        found = [Kept(entry) for entries in windows for entry in entries]
+        if self._archive.newest and is_recent(self._archive.newest):
+            found += (kept for kept in self._archive if is_recent(kept.entry))
+        return found
 
     def changes(self, prefix: str) -> list[ChangeEntry]:
         """Return the changes that are kept for the storage keys with a prefix, oldest first."""

@@ -22,7 +22,7 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, Input, objects
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.path_order import in_path_order
-from crdkit.checkers.report import formats
+from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.applier import Applier
@@ -40,8 +40,9 @@ from crdkit.testing.backend import wait_for_programs
 from crdkit.testing.discovery_caches import remove_discovery_file
 from crdkit.testing.errors import NotReady, Rejected
 from crdkit.testing.installation.installer import Installer
-from crdkit.testing.traces import files, summary
+from crdkit.testing.traces import endpoint, files, summary
 from crdkit.testing.traces.live import Capture, LiveSection
+from crdkit.testing.traces.reading import parse
 
 if TYPE_CHECKING:
     from crdkit.apiserver.settings import Settings
@@ -189,7 +190,10 @@ async def _conclude(section: LiveSection, simulation: Simulation | None, trace_f
 
 
 def _explain(section: LiveSection, capture: Capture, trace_file: Path | None) -> None:
-    """Print the summary, and save the logs and the trace. The server itself writes the trace to ``trace_file``."""
+    """Print the summary unless tests have printed theirs, and save the logs and the trace.
+
+    The server itself writes the trace to ``trace_file``.
+    """
     section.close_file_with(capture)
     path = trace_file or files.default_path(time.time(), os.getpid())
     try:
@@ -202,7 +206,12 @@ def _explain(section: LiveSection, capture: Capture, trace_file: Path | None) ->
         footer.append(files.location(path))
     except OSError as error:
         footer = [files.failure(path, error)]
-    _report("\n".join([summary.TITLE, *summary.render(capture.summarize(), footer)]))
+    sections = parse(capture.lines)
+    if endpoint.was_asked(sections):
+        for line in footer:
+            _report(escaping.terminal(line))
+    else:
+        _report("\n".join([summary.TITLE, *summary.render(summary.summarize(sections), footer)]))
 
 
 async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:

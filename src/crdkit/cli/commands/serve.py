@@ -75,7 +75,7 @@ def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file:
                 own_files.write_output(ready_file, content, _READY_FILE)
                 cleanup.callback(_remove_ready_file, ready_file, content)
 
-        has_trace = console or (is_envtest and flags["trace_file"])
+        has_trace = console or is_envtest or flags["trace_file"]
         run(
             serving.with_trace(settings, report) if has_trace else settings,
             announce,

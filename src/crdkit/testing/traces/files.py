@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import hashlib
 import io
 import os
+import re
 import shlex
 import time
 from collections.abc import Iterable, Mapping
@@ -21,6 +23,7 @@ KEPT_RUNS: Final = 20
 MAX_FILE_BYTES: Final = 256 * 1024 * 1024
 """The size from which a file with several sections takes no more of them."""
 _MAX_LIST_BYTES: Final = 1024 * 1024
+_MAX_NAME_LENGTH: Final = 100
 _LOGS: Final = ".logs"
 _LOG_LIST: Final = ".crdkit-logs"
 """The file in a directory of logs that names those which crdkit has written. A log has no signature of its own."""
@@ -165,6 +168,24 @@ def save_logs(directory: Path | None, logs: Mapping[str, bytes]) -> list[str]:
     except OSError as error:
         return [f"The logs of the programs could not be written to {directory}: {error.strerror}"]
     return []
+
+
+def directory_of_test(path: Path, title: str) -> Path | None:
+    """Return the directory in the `log_directory` for the logs of one test."""
+    readable = re.sub(r"[^\w.-]+", "-", title, flags=re.ASCII)[-_MAX_NAME_LENGTH:]
+    digest = hashlib.sha256(title.encode(errors="replace")).hexdigest()[:8]
+    root = log_directory(path)
+    return root / f"{readable}-{digest}" if root else None
+
+
+def save_test(path: Path, title: str, lines: Iterable[bytes], logs: Mapping[str, bytes]) -> list[str]:
+    """Add the section and the logs of a failed test to a trace, and return the lines that say where they are."""
+    try:
+        append(path, lines)
+    except OSError as error:
+        return [failure(path, error)]
+    directory = directory_of_test(path, title)
+    return [*(save_logs(directory, logs) or log_location(directory, logs)), location(path, title)]
 
 
 def log_location(directory: Path | None, logs: Mapping[str, bytes]) -> list[str]:

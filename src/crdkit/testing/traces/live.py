@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
@@ -43,9 +44,11 @@ class Failure(NamedTuple):
 class Capture(NamedTuple):
     """The ``lines`` of a section of a trace file, and the ``logs`` of programs by file name.
 
-    The ``closing_lines`` are those among the lines that are no entries of the trace: objects and logs.
+    The ``closing_lines`` are those among the lines that are no entries of the trace: objects and logs. ``title`` is
+    that of the section as the file has it.
     """
 
+    title: str
     lines: list[bytes]
     closing_lines: list[bytes]
     logs: dict[str, bytes]
@@ -53,6 +56,24 @@ class Capture(NamedTuple):
     def summarize(self) -> summary.Summary:
         """Return the facts about the section."""
         return summary.summarize(reading.parse(self.lines))
+
+
+class Scope(NamedTuple):
+    """One test on a server that others use too. It began at a time in Unix seconds, and may have its own namespace."""
+
+    since: float
+    namespace: str = ""
+
+    def has(self, entry: AnyEntry) -> bool:
+        """Return whether an entry of the test's period is not about another namespace."""
+        subject: Subject | None
+        if isinstance(entry, RequestEntry):
+            subject = Subject("", entry.info.namespace, entry.name, entry.info.group, entry.info.resource)
+        else:
+            subject = entry.watcher.subject if isinstance(entry, Delivery) else entry.subject
+        if subject is None or not self.namespace:
+            return True
+        return (subject.name if subject.resource == "namespaces" else subject.namespace) in ("", self.namespace)
 
 
 class LiveSection:
@@ -66,6 +87,7 @@ class LiveSection:
         title: str,
         *,
         first_number: int | None = None,
+        scope: Scope | None = None,
     ) -> None:
         assert server.trace is not None
         self._server = server
@@ -73,6 +95,10 @@ class LiveSection:
         self._simulation = simulation
         self._start = replace(settings.start_line(title), begins_later=first_number is None)
         self.first_number = self._trace.next_number if first_number is None else first_number
+        self._scope = scope
+        if scope:
+            self._start.time = scope.since
+            self.first_number = self._trace.number_at(scope.since)
         self._closing_messages: set[str] = set()
 
     async def capture(
@@ -90,7 +116,11 @@ class LiveSection:
         excerpt = await self._excerpt()
         exporter = Exporter(self._trace)
         outputs = self._simulation.logs() if self._simulation else {}
-        stored = self._stored() if has_failed else []
+        if scope := self._scope:
+            outputs = {
+                name: own for name, pieces in outputs.items() if (own := pieces[bisect_left(pieces, (scope.since,)) :])
+            }
+        stored = self._stored(excerpt) if has_failed else []
 
         def encode() -> Capture:
             parts = (shortened(exporter.text(part), _MAX_TEXT_LENGTH) for part in failure or () if part)
@@ -100,7 +130,8 @@ class LiveSection:
             if own_log:
                 closing_lines += _log_lines({own_name: _read_log(own_log, exporter)})
             lines = [*exporter.section(start, excerpt), *closing_lines, end_line()]
-            return Capture(lines, closing_lines, {name: log.text.encode() for name, log in logs.items()})
+            texts = {name: log.text.encode() for name, log in logs.items()}
+            return Capture(exporter.text(start.title), lines, closing_lines, texts)
 
         return await run_in_thread(encode)
 
@@ -134,6 +165,9 @@ class LiveSection:
         return summary.caveats(reading.parse(Exporter(self._trace).section(self._start, needed)))
 
     async def _excerpt(self) -> Excerpt:
+        if self._scope:  # The closing notes are about the whole run.
+            entries, omitted = self._trace.excerpt(self.first_number)
+            return Excerpt([kept for kept in entries if self._scope.has(kept.entry)], omitted)
         if self._simulation is not None:
             for note in await self._simulation.closing_notes():
                 if note.message not in self._closing_messages:
@@ -141,13 +175,29 @@ class LiveSection:
                     self._trace.add(note)
         return self._trace.excerpt(self.first_number)
 
-    def _stored(self) -> _Stored:
-        """Return the stored objects of each resource that is in use."""
+    def _stored(self, excerpt: Excerpt) -> _Stored:
+        """Return the stored objects of each resource that is in use, or with a scope those that its requests name.
+
+        The others may be what earlier tests have left behind.
+        """
         registry = self._server.registry
         infos: dict[str, ResourceInfo] = {}
         for resource in (*registry.builtin(), *registry.crds.active_resources()):
             infos.setdefault(resource.info.prefix, resource.info)
-        return [(info, registry.cache.list(prefix).entries) for prefix, info in infos.items() if prefix]
+        if not self._scope:
+            return [(info, registry.cache.list(prefix).entries) for prefix, info in infos.items() if prefix]
+        by_resource = {(info.group, info.plural): info for prefix, info in infos.items() if prefix}
+        requests = (kept.entry.info for kept in excerpt.entries if isinstance(kept.entry, RequestEntry))
+        named = {
+            info.key(request.namespace, request.name): info
+            for request in requests
+            if request.name and (info := by_resource.get((request.group, request.resource)))
+        }
+        # A list leaves out an object that cannot be read, for which get() would raise an error.
+        return [
+            (info, [item for item in registry.cache.list(key, limit=1).entries if item.key == key])
+            for key, info in named.items()
+        ]
 
 
 def _unchanged(stored: _Stored, excerpt: Excerpt) -> Iterator[Unchanged]:

@@ -87,7 +87,8 @@ class Clients:
         self._index = index
         by_verb = grouped(filter(_may_be_of_test, index.requests), lambda request: request.verb)
         watches = by_verb.get("watch", [])
-        self._controllers = {_client_of(watch) for watch in watches if not watch.name}
+        # A watch that is older than the section has no request in it.
+        self._controllers = {_client_of(line) for line in (*watches, *index.section.deliveries) if not line.name}
         self._watches = grouped(watches, lambda watch: (_client_of(watch), watch.object_id[:3]))
         writes: list[Line] = [request for verb in WRITE_VERBS for request in by_verb.get(verb, ())]
         writes += filter(_may_be_of_test, index.changes)

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 @EnableKubeAPIServer
 class WebsiteOperatorTest {
@@ -34,6 +35,8 @@ class WebsiteOperatorTest {
   @KubeConfig static String kubeconfig; // kube-api-test sets it.
   static KubernetesClient client;
   static WebsiteOperator operator;
+
+  @RegisterExtension ExplainFailure explain = new ExplainFailure(() -> client);
 
   @BeforeAll
   static void startOperator() {
