@@ -14,6 +14,8 @@ export interface TraceSession {
   sections: Section[];
   /** The index of the section on which the page opens. */
   initial: number;
+  /** A warning if the trace is cut off. */
+  notice: string;
 }
 
 /** The trace of one server, or of one test. */
@@ -23,6 +25,7 @@ export interface Section {
   end: number;
   kubeVersion: string;
   failed: boolean;
+  isComplete: boolean;
   hasLogs: boolean;
 }
 
@@ -83,7 +86,7 @@ export interface Writes extends Page<Change | TimelineRow> {
 export interface TracedObject {
   id: string;
   title: string;
-  state: "Exists" | "Terminating" | "Deleted" | "Not found" | "Unknown";
+  state: "Exists" | "Existed" | "Terminating" | "Was terminating" | "Deleted" | "Not found" | "Unknown";
   changes: number;
   requests: number;
 }
@@ -97,7 +100,7 @@ interface Parts {
     statements: { text: string; time: number | null }[];
     events: { time: number; event: KubeEvent }[];
     firstRequest: number | null;
-    /** The object at the end of the section, if it existed and the trace has it. */
+    /** The last state of the object that the section has, unless it was deleted. */
     final: KubeObject | null;
   };
   writes: Writes;

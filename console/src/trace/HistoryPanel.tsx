@@ -23,7 +23,9 @@ import { useScrollToCurrent } from "./scrolling";
 
 const STATE_TONES = {
   Exists: "success",
+  Existed: "neutral",
   Terminating: "warning",
+  "Was terminating": "neutral",
   Deleted: "error",
   "Not found": "error",
   Unknown: "neutral",
@@ -74,7 +76,7 @@ export function HistoryPanel({ params, takesFocus }: { params: Params; takesFocu
                   content: <Await state={writes}>{(value) => <WriteList writes={value} onPage={setPage} />}</Await>,
                 },
                 { id: "events", label: "Events", count: events.length, content: <Events events={events} /> },
-                ...(final ? [{ id: "final", label: "Last state", content: <LastState object={final} /> }] : []),
+                ...(final ? [{ id: "final", label: "Last recorded state", content: <LastState object={final} /> }] : []),
               ]}
             />
           </>

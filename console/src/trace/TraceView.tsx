@@ -3,6 +3,7 @@
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { useTrace, type Section, type TraceSession } from "../api/trace";
 import { Select } from "../components/controls";
+import { Banner } from "../components/states";
 import { Tabs } from "../components/Tabs";
 import { escapeInvisible } from "../lib/escaping";
 import { linkTo, replaceParams, useRoute, type Params } from "../lib/route";
@@ -14,7 +15,7 @@ import { SummaryTab } from "./SummaryTab";
 import { TimelineTab } from "./TimelineTab";
 
 /** URL parameters: `section` (from 0), `tab` with the filters of that tab, and `object` (an ID) with `details`. */
-export function TraceView({ session: { file, sections, initial } }: { session: TraceSession }) {
+export function TraceView({ session: { file, sections, initial, notice } }: { session: TraceSession }) {
   const route = useRoute();
   const section = sections[Number(route.params.section)] ?? sections[initial]!;
   const index = String(sections.indexOf(section));
@@ -29,6 +30,7 @@ export function TraceView({ session: { file, sections, initial } }: { session: T
         {sections.length > 1 && <SectionPicker sections={sections} value={index} />}
         <ThemeButton />
       </header>
+      {notice && <Banner>{notice}</Banner>}
       <main>
         <SectionView key={index} section={section} params={{ ...route.params, section: index }} />
       </main>
@@ -72,13 +74,13 @@ function SectionView({ section, params }: { section: Section; params: Params }) 
   );
 }
 
-function SectionHeading({ section: { title, start, end, kubeVersion } }: { section: Section }) {
+function SectionHeading({ section: { title, start, end, kubeVersion, isComplete } }: { section: Section }) {
   return (
     <div class="heading">
       <div>
         <h1>{title}</h1>
         <span class="muted">
-          {new Date(start * 1000).toLocaleString()} · {(end - start).toFixed(1)}s · Kubernetes {kubeVersion}
+          {new Date(start * 1000).toLocaleString()} · {!isComplete && "cut off after "}{(end - start).toFixed(1)}s · Kubernetes {kubeVersion}
         </span>
       </div>
     </div>
@@ -87,8 +89,8 @@ function SectionHeading({ section: { title, start, end, kubeVersion } }: { secti
 
 function SectionPicker({ sections, value }: { sections: Section[]; value: string }) {
   function labelOf(option: string) {
-    const { title, failed } = sections[Number(option)]!;
-    return `${Number(option) + 1}. ${failed ? "Failed: " : ""}${title}`;
+    const { title, failed, isComplete } = sections[Number(option)]!;
+    return `${Number(option) + 1}. ${failed ? "Failed: " : ""}${isComplete ? "" : "Cut off: "}${title}`;
   }
 
   return (

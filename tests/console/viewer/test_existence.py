@@ -16,7 +16,7 @@ TERMINATING = {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["a.te
 def describe(*lines: dict) -> list[str]:
     section = parse_section(lines)
     obj = ObjectIndex(section).by_id["configmaps/default/a"]
-    return [existence.state_of(obj), *(statement.text for statement in existence.statements(obj, Index(section)))]
+    return [existence.state_of(obj, section), *(statement.text for statement in existence.statements(obj, Index(section)))]
 
 
 CASES = {
@@ -93,7 +93,7 @@ def test_statements(lines, expected) -> None:
 def test_incomplete_section_does_not_rule_out_a_creation() -> None:
     lookup = request("get", "a", 404)
     assert "lacks 5 old entries, which may include one" in describe(SECTION | {"omitted": 5}, lookup, END)[-1]
-    assert "lacks the last moments" in describe(SECTION, lookup)[-1]
+    assert "is cut off" in describe(SECTION, lookup)[-1]
 
 
 def test_object_that_no_line_names_may_have_existed_earlier() -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import threading
 import webbrowser
@@ -21,7 +22,7 @@ from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options
 from crdkit.console.run import Console
 from crdkit.console.sessions import CODE_LIFETIME_SECONDS
-from crdkit.console.viewer.viewer import Viewer, most_relevant, section_of_test
+from crdkit.console.viewer.viewer import Viewer, cut_off_notice, most_relevant, section_of_test
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.options.declarations import EntryPoint, Options
 from crdkit.system import SYSTEM
@@ -125,7 +126,7 @@ Press Ctrl-C to stop.""")
 def _read_trace(path: Path) -> list[traces.Section]:
     try:
         with reporting.progress() as progress:
-            progress.begin("Reading the trace", path.stat().st_size)
+            progress.begin("Reading the trace, in MiB", math.ceil(path.stat().st_size / 2**20))
             sections = traces.read(path, progress.advance)
     except traces.InvalidTrace as error:
         reporting.fail(str(error))
@@ -133,6 +134,8 @@ def _read_trace(path: Path) -> list[traces.Section]:
         reporting.fail(f"cannot read {path}: {error.strerror}")
     if not sections:
         reporting.fail(f"{path}: the trace is empty")
+    if notice := cut_off_notice(sections):
+        reporting.warn(f"{path}: warning: {notice}")
     return sections
 
 

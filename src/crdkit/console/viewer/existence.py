@@ -23,16 +23,17 @@ class Statement(NamedTuple):
     time: float | None = None
 
 
-def state_of(obj: TracedObject) -> str:
-    """Return in a word or two what has become of an object."""
+def state_of(obj: TracedObject, section: Section) -> str:
+    """Return in a word or two what has become of an object, or what it was where its section is cut off."""
+    exists, terminating = ("Exists", "Terminating") if section.is_complete else ("Existed", "Was terminating")
     last = obj.last_state
     if last is None:
         if _first_sighting(obj):
-            return "Exists"
+            return exists
         return "Not found" if _failed_lookups(obj) else "Unknown"
     if last.operation == "delete":
         return "Deleted"
-    return "Terminating" if string_at(last.object, "metadata", "deletionTimestamp") else "Exists"
+    return terminating if string_at(last.object, "metadata", "deletionTimestamp") else exists
 
 
 def statements(obj: TracedObject, index: Index) -> list[Statement]:
@@ -56,7 +57,7 @@ def _without_changes(index: Index, requests: Sequence[Request]) -> str:
     if section.omitted:
         return f"This section has no change of it, but lacks {section.omitted:,} old entries, which may include one."
     if not section.is_complete:
-        return "This section has no change of it, but lacks the last moments of the server."
+        return "This section has no change of it, but is cut off."
     if requests and not index.has_all_changes(requests[0].object_id):
         return "This section has no change of it, but an extension API server stores this resource."
     return f"Nobody has created, changed or deleted it {index.beginning}."
@@ -111,9 +112,11 @@ def _from_changes(changes: Sequence[ChangeLine], section: Section) -> Iterator[S
 
 
 def _at_end(state: ChangeLine, section: Section) -> Statement:
-    if finalizers := _awaited_finalizers(state):
-        return Statement(f"It still waited for these finalizers at the end: {', '.join(finalizers)}.", section.end)
-    return Statement("It still existed at the end.", section.end)
+    finalizers = ", ".join(_awaited_finalizers(state))
+    text = f"It still existed at {section.ending}."
+    if finalizers:
+        text = f"It still waited for these finalizers at {section.ending}: {finalizers}."
+    return Statement(text if section.is_complete else f"{text} What became of it is unknown.", section.end)
 
 
 def _milestone(change: ChangeLine) -> str:

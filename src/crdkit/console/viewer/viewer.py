@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.registry.request import Query
-from crdkit.apiserver.trace.lines import ChangeLine, Wait
+from crdkit.apiserver.trace.lines import ChangeLine, Request, Wait
 from crdkit.console import changes
 from crdkit.console.paging import number, page_of
 from crdkit.console.site import Site
@@ -46,6 +46,16 @@ def section_of_test(sections: Sequence[Section], title: str) -> Section | None:
     return max(reversed(found), key=lambda section: section.failed, default=None)
 
 
+def cut_off_notice(sections: Sequence[Section]) -> str:
+    """Return a warning that names the sections which lack their end, or the empty string if there are none."""
+    numbers = [str(number) for number, section in enumerate(sections, 1) if not section.is_complete]
+    if not numbers:
+        return ""
+    place = f" in section{'s' if numbers[1:] else ''} {listed(numbers)} of {len(sections)}" if sections[1:] else ""
+    later = "" if sections[-1].is_complete else ", and later tests or servers may be missing"
+    return f"The trace is cut off{place}. What happened after that is unknown{later}."
+
+
 class Viewer(Site):
     """Serves the sections of the trace in a file. The file is private to its user, so every request needs a session.
 
@@ -56,6 +66,7 @@ class Viewer(Site):
         super().__init__("trace")
         self._file_name = file_name
         self._initial = sections.index(initial)
+        self._notice = cut_off_notice(sections)
         self._sections = list(map(SectionPages, sections))
 
     def issue_code(self) -> str:
@@ -76,7 +87,7 @@ class Viewer(Site):
     def _read(self, path: str, query: Query) -> JsonObject | None:
         if path == "/console/session":
             overviews = [section.overview() for section in self._sections]
-            return {"file": self._file_name, "sections": overviews, "initial": self._initial}
+            return {"file": self._file_name, "sections": overviews, "initial": self._initial, "notice": self._notice}
         if (index := number(query, "section")) >= len(self._sections):
             raise bad_request("the trace has no such section")
         section = self._sections[index]
@@ -125,6 +136,7 @@ class SectionPages:
             "end": section.end,
             "kubeVersion": section.kube_version,
             "failed": section.failed,
+            "isComplete": section.is_complete,
             "hasLogs": bool(section.logs),
         }
 
@@ -180,7 +192,16 @@ class SectionPages:
             if all(word in f"{obj.id} {obj.title}".lower() for word in words)
         ]
         found.sort(key=lambda obj: obj.title.lower())
-        return page_of(found, query, _PAGE_SIZE, _describe_object) | {"absence": existence.unnamed(self._index)}
+        return page_of(found, query, _PAGE_SIZE, self._describe_object) | {"absence": existence.unnamed(self._index)}
+
+    def _describe_object(self, obj: TracedObject) -> JsonObject:
+        return {
+            "id": obj.id,
+            "title": obj.title,
+            "state": existence.state_of(obj, self._section),
+            "changes": sum(change.count for change in obj.changes),
+            "requests": sum(request.count for request in obj.requests),
+        }
 
     def _selected(self, query: Query) -> TracedObject:
         """Return the object that a query names. If no line names it, the result has no lines."""
@@ -191,7 +212,7 @@ class SectionPages:
         """Return what the section shows about the existence of an object, its Events and its last state."""
         obj = self._selected(query)
         events = sorted(obj.events.values(), key=lambda change: change.time, reverse=True)
-        return _describe_object(obj) | {
+        return self._describe_object(obj) | {
             "statements": [statement._asdict() for statement in existence.statements(obj, self._index)],
             "events": [{"time": change.time, "event": change.object} for change in events],
             "firstRequest": min(map(start_of, obj.requests), default=None),
@@ -215,10 +236,11 @@ class SectionPages:
         return page | {"waitEnd": wait.end if wait else None}
 
     def _wait_for(self, obj: TracedObject) -> waits.Period | None:
-        """Return the first wait of the summary that shows an object."""
+        """Return the first wait of the summary that shows an object. Reads may go on where a section is cut off."""
         for position, period in enumerate(self._summary.waits):
             fact = self._summary.topics[0].facts[position]
-            if self._objects.object_of(fact.example) is obj:
+            has_ended = self._section.is_complete or not isinstance(period.target, Request)
+            if has_ended and self._objects.object_of(fact.example) is obj:
                 return period
         return None
 
@@ -259,13 +281,3 @@ def _position(rows: Sequence[Row], query: Query) -> int | None:
         if reached >= time:
             return position
     return len(rows) - 1 if rows else None
-
-
-def _describe_object(obj: TracedObject) -> JsonObject:
-    return {
-        "id": obj.id,
-        "title": obj.title,
-        "state": existence.state_of(obj),
-        "changes": sum(change.count for change in obj.changes),
-        "requests": sum(request.count for request in obj.requests),
-    }

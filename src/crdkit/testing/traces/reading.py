@@ -36,6 +36,7 @@ T = TypeVar("T")
 MAX_FILE_BYTES: Final = 512 * 1024 * 1024
 """Twice the size from which a trace takes no more sections. All of a trace is kept in memory."""
 _MAX_LINE_BYTES: Final = 32 * 1024 * 1024
+_CUT_AT_START: Final = "the trace is cut off before its first section"
 
 
 class InvalidTrace(ValueError):
@@ -54,7 +55,12 @@ class Section(Start):
     end: float = 0.0
     """The time of the last line."""
     is_complete: bool = False
-    """Whether the section has its last line, which that of a killed server lacks."""
+    """Whether the section has its last line, which it lacks if the file is cut off or the server was killed."""
+
+    @property
+    def ending(self) -> str:
+        """The words for the moment `end`. Nothing is known about the real end of a section that is cut off."""
+        return "the end" if self.is_complete else "the last recorded moment"
 
     def of_type(self, line_type: type[T]) -> list[T]:
         """Return the requests, the changes or the notes."""
@@ -75,10 +81,11 @@ def is_trace(path: Path) -> bool:
 def read(path: Path, advance: Callable[[int], object] | None = None) -> list[Section]:
     """Return the sections of a trace file. Raises `InvalidTrace` or `OSError`.
 
-    ``advance`` is called with the number of bytes in each line that has been read.
+    ``advance`` is called after each line, with the number of MiB that it has completed.
     """
+    if 0 < path.stat().st_size < len(HEADER) and HEADER.startswith(path.read_bytes()):
+        raise InvalidTrace(f"{path}: {_CUT_AT_START}")
     if not is_trace(path):
-        path.stat()
         raise InvalidTrace(f"{path} is not a trace of crdkit")
     if path.stat().st_size > MAX_FILE_BYTES:
         raise InvalidTrace(f"{path} is larger than {MAX_FILE_BYTES >> 20} MiB, which is the limit for a trace")
@@ -99,8 +106,10 @@ def _limited_lines(file: BinaryIO) -> Iterator[bytes]:
 
 
 def _reported(lines: Iterable[bytes], advance: Callable[[int], object]) -> Iterator[bytes]:
+    size = 0
     for line in lines:
-        advance(len(line))
+        advance(((size + len(line)) >> 20) - (size >> 20))
+        size += len(line)
         yield line
 
 
@@ -120,7 +129,8 @@ def parse(lines: Iterable[bytes]) -> list[Section]:
     with paused_garbage_collection():
         for number, data in enumerate(lines, 2):
             if not data.endswith(b"\n"):
-                break  # The server was killed, or the disk became full, in the middle of the last line.
+                _add_unfinished(sections)
+                break
             try:
                 line = decode(data)
             except ValueError as error:
@@ -133,6 +143,15 @@ def parse(lines: Iterable[bytes]) -> list[Section]:
             elif line:
                 _add(sections[-1], line, objects)
     return sections
+
+
+def _add_unfinished(sections: list[Section]) -> None:
+    """Account for a last line that is cut off. After a complete section, it is all that remains of another one."""
+    if not sections:
+        raise InvalidTrace(_CUT_AT_START)
+    last = sections[-1]
+    if last.is_complete:
+        sections.append(Section(title="(title missing)", time=last.end, end=last.end, kube_version=last.kube_version))
 
 
 @contextmanager

@@ -49,7 +49,7 @@ def terminating(index: Index) -> Iterator[Finding]:
         line = deletion or last
         duration = f" {end - deletion.time:.1f}s" if deletion else ""
         for finalizer in _finalizers(last.object):
-            text = f"at the end, its deletion had waited{duration} for the finalizer {finalizer}"
+            text = f"at {index.section.ending}, its deletion had waited{duration} for the finalizer {finalizer}"
             additions = (change for change in latest_first if finalizer not in _finalizers(change.previous))
             if addition := next(additions, None):
                 text += f", added by {program_of(addition)} ({action_of(addition) or 'write'})"
@@ -82,6 +82,7 @@ class _Pods:
         """The last change of each pod before its deletion, by UID, in the order of their creation."""
         self._ends: dict[str, float] = {}
         self._end = index.section.end
+        self._ending = index.section.ending
         self._start = index.section.time
         self._warnings: dict[str, str] = {}
         """The message of the last Warning Event about each UID."""
@@ -127,7 +128,7 @@ class _Pods:
             is_replaced = self._ends.get(uid, math.inf) + _CLEANUP_SECONDS < ready_until.get(workload, 0)
             if string_at(pod, "status", "phase") == "Failed":
                 is_replaced |= change.time < ready_since.get(workload, 0)
-            moment = "when it was deleted" if uid in self._ends else "at the end"
+            moment = "when it was deleted" if uid in self._ends else f"at {self._ending}"
             success = " (another was ready later)" if is_replaced else ""
             describe = partial(describe_subjects, f"a pod was not ready {moment}{success}: {cause}")
             key = workload.kind, moment, is_replaced, without_values(cause, workload.name)

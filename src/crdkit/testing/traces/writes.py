@@ -138,7 +138,7 @@ def _describe_changes(
     index: Index, changes: Sequence[ChangeLine], noun: str, paths: Sequence[str], findings: Sequence[Finding]
 ) -> str:
     period = f"{_count(changes):,} {noun} in {changes[-1].time - changes[0].time:.1f}s"
-    pause = f"the last {index.section.end - changes[-1].time:.1f}s before the end"
+    pause = f"the last {index.section.end - changes[-1].time:.1f}s before {index.section.ending}"
     writers = Counter(map(program_of, changes)).most_common()
     text = f"{subjects(findings)}: {period}, {pause}, by {listed(writer for writer, _ in writers)}"
     if paths:
