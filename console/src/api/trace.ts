@@ -76,7 +76,7 @@ export interface Timeline extends Page<TimelineRow> {
 }
 
 /** The changes of an object, and the requests that were rejected or changed nothing. The newest comes first. */
-export interface Writes extends Page<Change | TimelineRow> {
+export interface Writes extends Page<(Change & Pick<TimelineRow, "remarks">) | TimelineRow> {
   /** When a wait for the object ended. */
   waitEnd: number | null;
   /** The index on this page of the last write before that, if later ones follow. It may be out of range. */

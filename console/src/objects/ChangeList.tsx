@@ -1,6 +1,7 @@
 /** Writes, each as a diff with its writer. */
 
 import { structuredPatch } from "diff";
+import type { RenderableProps } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Change, Changes } from "../api/changes";
 import { objectId } from "../api/kubernetes";
@@ -33,8 +34,8 @@ export function ChangeList({ changes, reveal }: { changes: Changes; reveal: bool
   );
 }
 
-/** Shows one change with its writer and its diff. */
-export function ChangeCard({ change, reveal }: { change: Change; reveal: boolean }) {
+/** Shows one change with its writer and its diff. The children stand above the diff. */
+export function ChangeCard({ change, reveal, children }: RenderableProps<{ change: Change; reveal: boolean }>) {
   const { before, after, action, client, reason, repeats, receivers } = change;
   const lines = useMemo(() => diffLines(change, reveal), [change.revision, reveal]);
   return (
@@ -52,6 +53,7 @@ export function ChangeCard({ change, reveal }: { change: Change; reveal: boolean
       </p>
       {repeats > 0 && <p class="muted">The trace has only counted {counted(repeats, "change")} before this one.</p>}
       {receivers && <p class="muted">Received by the watches of {receivers}</p>}
+      {children}
       <div class="diff mono">
         {!lines.length && <div>Only managedFields, resourceVersion or generation changed.</div>}
         <ShowMore items={lines} step={200}>

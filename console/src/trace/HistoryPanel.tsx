@@ -76,7 +76,9 @@ export function HistoryPanel({ params, takesFocus }: { params: Params; takesFocu
                   content: <Await state={writes}>{(value) => <WriteList writes={value} onPage={setPage} />}</Await>,
                 },
                 { id: "events", label: "Events", count: events.length, content: <Events events={events} /> },
-                ...(final ? [{ id: "final", label: "Last recorded state", content: <LastState object={final} /> }] : []),
+                ...(final
+                  ? [{ id: "final", label: "Last recorded state", content: <LastState object={final} /> }]
+                  : []),
               ]}
             />
           </>
@@ -91,7 +93,13 @@ function WriteList({ writes, onPage }: { writes: Writes; onPage: (page: number) 
   const { items, total, page, pages, current, waitEnd } = writes;
   if (!total) return <EmptyState icon="note" title="No writes to this object" />;
   const cards = items.map((write) =>
-    "revision" in write ? <ChangeCard change={write} reveal /> : <RequestCard row={write} />,
+    "revision" in write ? (
+      <ChangeCard change={write} reveal>
+        <Remarks row={write} />
+      </ChangeCard>
+    ) : (
+      <RequestCard row={write} />
+    ),
   );
   if (current !== null && current >= 0 && current <= items.length) {
     const marker = (

@@ -48,7 +48,7 @@ export function Repeats({ row: { repeats, until } }: { row: TimelineRow }) {
   );
 }
 
-export function Remarks({ row }: { row: TimelineRow }) {
+export function Remarks({ row }: { row: Pick<TimelineRow, "remarks"> }) {
   return (
     <>
       {row.remarks.map(({ label, text, tone }) => (

@@ -26,7 +26,9 @@ export function TraceView({ session: { file, sections, initial, notice } }: { se
     <>
       <header class="header trace-header">
         <Brand />
-        <code class="muted grow">{file}</code>
+        <code class="muted grow" title={escapeInvisible(file)}>
+          {file}
+        </code>
         {sections.length > 1 && <SectionPicker sections={sections} value={index} />}
         <ThemeButton />
       </header>
@@ -78,9 +80,10 @@ function SectionHeading({ section: { title, start, end, kubeVersion, isComplete 
   return (
     <div class="heading">
       <div>
-        <h1>{title}</h1>
+        <h1 title={escapeInvisible(title)}>{title}</h1>
         <span class="muted">
-          {new Date(start * 1000).toLocaleString()} · {!isComplete && "cut off after "}{(end - start).toFixed(1)}s · Kubernetes {kubeVersion}
+          {new Date(start * 1000).toLocaleString()} · {!isComplete && "cut off after "}
+          {(end - start).toFixed(1)}s · Kubernetes {kubeVersion}
         </span>
       </div>
     </div>

@@ -242,7 +242,8 @@ class Server:
         if path := settings.options["trace_file"]:
             from crdkit.apiserver.observability.trace_file import TraceFile
 
-            file = TraceFile(trace, Path(path), settings.start_line(str(Path.cwd())), is_part=settings.trace_is_part)
+            start = settings.start_line(settings.trace_title or str(Path.cwd()))
+            file = TraceFile(trace, Path(path), start, is_part=settings.trace_is_part)
             self._backend.push_async_callback(file.close)
 
     def _extension_client(self) -> ExtensionClient | None:

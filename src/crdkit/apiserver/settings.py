@@ -51,6 +51,8 @@ class Settings:
     """The trace to record in. If this is None, the server creates one only if an option needs it."""
     trace_is_part: bool = False
     """Whether the trace file is a private part of a suite's trace, which ``crdkit envtest`` finishes."""
+    trace_title: str = ""
+    """The title of the section in the trace file. By default it is the working directory, such as a Go package."""
 
     def start_line(self, title: str) -> Start:
         """Return the first line of a section of a trace file that begins now."""

@@ -42,10 +42,10 @@ def test_change_has_its_own_row_only_without_a_request() -> None:
     ]
 
 
-def test_rows_are_in_the_order_of_their_start_and_equal_reads_share_one() -> None:
+def test_write_stands_at_its_change_and_equal_reads_share_one() -> None:
     polls = [request("get", "a", 404, origin="network") | {"time": time} for time in (11, 12, 13)]
-    slow = request("create", "b", 201, origin="server", seconds=4) | {"time": 14}
-    described = rows([*polls, slow])
+    slow = request("create", "b", 201, origin="server", revisions=[1]) | {"time": 14}
+    described = rows([change("create", "b", 1, time=10), *polls, slow])
     assert [(row["action"], row["time"], row["repeats"]) for row in described] == [("create", 10, 0), ("get", 11, 2)]
     assert [row["action"] for row in rows([*polls, slow], client="All but the server itself")] == ["get"]
 

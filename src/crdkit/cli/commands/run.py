@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import os
+import shlex
 import tempfile
 import time
 from collections.abc import Sequence
 from contextlib import nullcontext
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -108,11 +110,12 @@ def run(
     if not command:
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")
     trace_file = Path(flags["trace_file"]).absolute() if flags["trace_file"] else None
+    title = shlex.join(command)
     manifests = _read(paths, reading)
     console = serving.create_console(flags["ui_port"]) if flags["ui"] else None
 
     async def job(simulation: Simulation | None, kind: StandIn | None, server: Server, address: Address) -> int:
-        section = LiveSection(server, settings, simulation, str(Path.cwd()), first_number=0)
+        section = LiveSection(server, settings, simulation, title, first_number=0)
         if trace_file:
             await _remove_earlier_logs(section, trace_file)
         if kind:
@@ -131,7 +134,7 @@ def run(
         simulation = serving.simulation_of(settings)
         kind = _kind_stand_in(settings) if fake_kind else None
         traced = serving.with_trace(kind.settings if kind else settings, _report)
-        status = process.run_job(traced, partial(job, simulation, kind))
+        status = process.run_job(replace(traced, trace_title=title), partial(job, simulation, kind))
     if status is None:
         raise click.Abort
     reporting.exit_with(status)

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import groupby
+from itertools import chain, groupby
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import format_path
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.differences import differences
 from crdkit.apiserver.trace.entries import Category
@@ -69,8 +71,8 @@ def log_entries(log: Log) -> Iterator[LogEntry]:
 
 
 def start_of(line: Line) -> float:
-    """Return when a line began. A watcher can react to a write before the writer has got its response."""
-    return line.time - line.seconds if isinstance(line, Request | Wait) else line.time
+    """Return the time of a row, which is the one that a summary gives too. A wait stands at its start."""
+    return line.time - line.seconds if isinstance(line, Wait) else line.time
 
 
 def is_rejected(line: Line) -> bool:
@@ -84,6 +86,7 @@ class RowFormatter:
     def __init__(self, section: Section, objects: ObjectIndex) -> None:
         self._objects = objects
         self._changes = {change.revision: change for change in section.of_type(ChangeLine)}
+        self._requests = {revision: request for request in section.of_type(Request) for revision in request.revisions}
 
     def request_row(self, request: Request) -> Row:
         """Return the row of a request, with those of its changes that the section has."""
@@ -93,36 +96,61 @@ class RowFormatter:
         """Return a row as the browser shows it, with the fields of its objects that have one of some search words."""
         line = row.line
         obj = self._objects.object_of(line)
-        text = self.search_text(row)
+        remarks = self._all_remarks(row, _updated_fields(row.changes[:1]))
+        text = self._text(row, remarks)
         hidden_words = [word for word in words if word not in text]
-        remarks = [*_remarks(row), *self._conflict(line), *_fields(row.changes, hidden_words)]
-        return {
+        if hidden_words and (found := describe_fields(_matching_fields(row.changes, hidden_words), _FIELDS_LENGTH)):
+            remarks.append(Remark("Found in the object", found, "note"))
+        return self._columns(line) | {
             "time": start_of(line),
             "repeats": line.repeats + row.repeats,
             "until": row.until,
+            "object": obj.id if obj else None,
+            "remarks": _described(remarks),
+        }
+
+    def _columns(self, line: Line) -> JsonObject:
+        return {
             "type": _ROW_TYPES[type(line)],
             "code": line.code if isinstance(line, Request) else None,
             "action": line.operation if isinstance(line, ChangeLine) else action_of(line),
             "target": shortened(self._target(line), MAX_TEXT_LENGTH),
-            "object": obj.id if obj else None,
             "client": client_of(line) if isinstance(line, Request | ChangeLine) else "",
             "output": shortened(line.message, MAX_TEXT_LENGTH) if isinstance(line, LogEntry) else "",
-            "remarks": [
-                remark._asdict() | {"text": shortened(remark.text, MAX_TEXT_LENGTH)}
-                for remark in remarks[:_MAX_REMARKS]
-            ],
         }
 
     def search_text(self, row: Row) -> str:
-        """Return the action, the client, the status, the names and the messages of a row in lower case."""
-        texts = [self._target(row.line)]
-        if isinstance(row.line, Request):
-            texts += [str(row.line.code), action_of(row.line), client_of(row.line)]
+        """Return in lower case all that a row shows, and the changed fields that it abbreviates or only counts."""
+        fields = [_updated_fields([change]) for change in row.changes]
+        text = self._text(row, self._all_remarks(row, fields[0] if fields else []))
+        return " ".join([text, *map(_field_text, chain.from_iterable(fields))])
+
+    def _text(self, row: Row, remarks: Sequence[Remark]) -> str:
+        columns = self._columns(row.line)
+        if columns["code"]:  # It is shown in place of the type.
+            del columns["type"]
+        texts = [str(value) for value in columns.values() if value]
         texts += [f"{obj.id} {obj.title}" for obj in self._objects.objects_of([row.line, *row.changes])]
-        texts += [f"{remark.label} {remark.text}" for remark in _remarks(row)]
-        if isinstance(row.line, LogEntry):
+        texts += [f"{remark.label}: {remark.text}" for remark in remarks]
+        if isinstance(row.line, LogEntry):  # The column may be shortened.
             texts.append(row.line.message)
         return " ".join(texts).lower()
+
+    def _all_remarks(self, row: Row, updated: Sequence[Field]) -> list[Remark]:
+        remarks = [*_remarks(row), *self._conflict(row.line), *self._unnamed_objects(row)]
+        return [*remarks, Remark("Changed", describe_fields(updated, _FIELDS_LENGTH))] if updated else remarks
+
+    def _unnamed_objects(self, row: Row) -> Iterator[Remark]:
+        """Yield the objects that a request has changed without naming them, as a deletecollection does."""
+        named = self._objects.object_of(row.line)
+        for operation, changes in grouped(row.changes, lambda change: change.operation).items():
+            if titles := [obj.title for obj in self._objects.objects_of(changes) if obj is not named]:
+                yield Remark(f"{operation.capitalize()}d", ", ".join(titles))
+
+    def remarks_about(self, change: ChangeLine) -> list[JsonObject]:
+        """Return what the request behind a change says beyond that change, such as the fields that were dropped."""
+        request = self._requests.get(change.revision)
+        return _described(list(_request_remarks(request))) if request else []
 
     def _target(self, line: Line) -> str:
         if obj := self._objects.object_of(line):
@@ -136,7 +164,8 @@ class RowFormatter:
     def _conflict(self, line: Line) -> Iterator[Remark]:
         if isinstance(line, Request) and (winner := self._changes.get(line.lost_against)):
             writer = f"{action_of(winner)} by {client_of(winner)}, {line.time - winner.time:.3f} s earlier"
-            yield Remark("Lost against", f"{writer}\n{_updated_fields(winner)}".rstrip(), "warning")
+            fields = describe_fields(_updated_fields([winner]), _FIELDS_LENGTH)
+            yield Remark("Lost against", f"{writer}\n{fields}".rstrip(), "warning")
 
 
 def collapsed(rows: Iterable[Row]) -> list[Row]:
@@ -187,7 +216,9 @@ def _request_remarks(request: Request) -> Iterator[Remark]:
         yield Remark("Would have changed", describe_fields(attempted_fields(request), _FIELDS_LENGTH))
     if request.dry_run:
         yield Remark("Dry run", "nothing was stored")
-    if changes_nothing(request):
+    if changes_nothing(request) and request.verb == "deletecollection":
+        yield Remark("No change", "no object was deleted")
+    elif changes_nothing(request):
         yield Remark("No change", "the patch was empty" if request.empty_patch else "the object stayed the same")
     if request.fault:
         yield Remark("Injected fault", request.fault, "note")
@@ -200,22 +231,25 @@ def _request_remarks(request: Request) -> Iterator[Remark]:
     yield from (Remark("Webhook failed, ignored", text, "warning") for text in request.ignored_webhooks)
 
 
-def _fields(changes: Sequence[ChangeLine], words: Sequence[str]) -> Iterator[Remark]:
-    """Yield the fields that the first of some changes has updated, and those that have one of some words."""
-    if changes and (updated := _updated_fields(changes[0])):
-        yield Remark("Changed", updated)
-    if words and (found := describe_fields(_matching_fields(changes, words), _FIELDS_LENGTH)):
-        yield Remark("Found in the object", found, "note")
+def _described(remarks: Sequence[Remark]) -> list[JsonObject]:
+    return [remark._asdict() | {"text": shortened(remark.text, MAX_TEXT_LENGTH)} for remark in remarks[:_MAX_REMARKS]]
 
 
-def _updated_fields(change: ChangeLine) -> str:
-    return describe_fields(changed_fields(change), _FIELDS_LENGTH) if change.operation == "update" else ""
+def _updated_fields(changes: Sequence[ChangeLine]) -> list[Field]:
+    return [field for change in changes if change.operation == "update" for field in changed_fields(change)]
 
 
-def _matching_fields(changes: Sequence[ChangeLine], words: Sequence[str]) -> Iterator[Field]:
+def _field_text(field: Field) -> str:
+    """Return the whole path and the values of a field in lower case. A string is there with and without escapes."""
+    values = [value for value in (field.old, field.new) if value is not ABSENT]
+    return " ".join([field.path, *(f"{value} {json.encode(value).decode()}" for value in values)]).lower()
+
+
+def _matching_fields(changes: Sequence[ChangeLine], words: Sequence[str]) -> Iterable[Field]:
+    """Return the fields of some objects that have one of some words. A changed one comes with its old value."""
+    found = []
     for change in changes:
-        for path, old, new in differences({}, change.object or change.previous):
-            field = Field(format_path(path), old, new)
-            text = f"{field.path} {new}".lower()
-            if any(word in text for word in words):
-                yield field
+        stored = differences({}, change.object or change.previous)
+        fields = [*(Field(format_path(path), old, new) for path, old, new in stored), *_updated_fields([change])]
+        found += {field.path: field for field in fields}.values()
+    return [field for field in found if any(word in _field_text(field) for word in words)]

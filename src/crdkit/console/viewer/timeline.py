@@ -12,6 +12,7 @@ from crdkit.apiserver.trace.lines import ChangeLine, Line, Note, Request, Wait
 from crdkit.console.changes import client_of
 from crdkit.console.viewer.objects import ObjectIndex, resource_of
 from crdkit.console.viewer.rows import LogEntry, Row, RowFormatter, is_rejected, log_entries, start_of
+from crdkit.testing.traces.facts import clock
 from crdkit.testing.traces.reading import Section
 
 _REMARKS: Final = "Warnings or ignored parts"
@@ -63,23 +64,23 @@ class Timeline:
         return [] if filters.about in self._objects.by_id else filters.about.lower().split()
 
     def select(self, filters: Filters) -> list[Row]:
-        """Return the rows that pass some filters. A log line names no object, so it is shown with each."""
+        """Return the rows that pass some filters. A log line has no client, status or object, so it stays."""
         rows = self._rows
         if not filters.shows_discovery:
             rows = [row for row in rows if not _is_discovery(row.line)]
         if not filters.shows_logs:
             rows = [row for row in rows if not isinstance(row.line, LogEntry)]
         if filters.client:
-            rows = [row for row in rows if filters.client in _clients(row.line)]
+            rows = [row for row in rows if _is_context(row.line) or filters.client in _clients(row.line)]
         if filters.status:
-            rows = [row for row in rows if filters.status in _statuses(row)]
+            rows = [row for row in rows if _is_context(row.line) or filters.status in _statuses(row)]
         if obj := self._objects.by_id.get(filters.about):
             related = {*obj.requests, *obj.changes, *obj.other_lines}
             # A request can change objects that it does not name, as a deletecollection does.
             rows = [
                 row
                 for row in rows
-                if isinstance(row.line, LogEntry) or row.line in related or not related.isdisjoint(row.changes)
+                if _is_context(row.line) or row.line in related or not related.isdisjoint(row.changes)
             ]
         for word in self.search_words(filters):
             rows = self._with_word(rows, word)
@@ -92,7 +93,11 @@ class Timeline:
         def has_word(change: ChangeLine) -> bool:
             return encoded in (change.object_json or change.previous_json).decode().lower()
 
-        return [row for row in rows if word in self._search_texts[row.line] or any(map(has_word, row.changes))]
+        def has_time(row: Row) -> bool:  # Without a colon, 404 would find the milliseconds.
+            return ":" in word and word in clock(start_of(row.line))
+
+        texts = self._search_texts
+        return [row for row in rows if word in texts[row.line] or has_time(row) or any(map(has_word, row.changes))]
 
 
 def activity(rows: Sequence[Row], section: Section) -> list[JsonObject]:
@@ -116,6 +121,11 @@ def filters_for(line: Line) -> JsonObject | None:
         return None
     status = _REMARKS if line.code < 400 and _has_remarks(line) else str(line.code)
     return {"about": resource_of(line) or line.path, "client": client_of(line), "status": status}
+
+
+def _is_context(line: Line) -> bool:
+    """Return whether a line says what a program was doing, which can explain the rows of any client or object."""
+    return isinstance(line, LogEntry)
 
 
 def _is_discovery(line: Line) -> bool:

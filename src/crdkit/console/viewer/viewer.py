@@ -249,7 +249,8 @@ class SectionPages:
         if not isinstance(change, ChangeLine):
             return self._formatter.describe(row)
         deliveries = [delivery for delivery in self._section.deliveries if change.revision in delivery.revisions]
-        return changes.describe_change(change) | {"receivers": listed(map(program_of, deliveries))}
+        details = {"receivers": listed(map(program_of, deliveries)), "remarks": self._formatter.remarks_about(change)}
+        return changes.describe_change(change) | details
 
 
 def _page_at(
