@@ -33,6 +33,17 @@ def crd_of(kind: str, plural: str, *versions: dict, **spec) -> dict:
     return crd | {"metadata": {"name": f"{plural}.example.com"}}
 
 
+def test_a_data_directory_keeps_a_crd_that_others_use(page, tmp_path) -> None:
+    save(path := tmp_path / "crd.yaml", make_crd())
+    with ui_process(path, "--data-dir", tmp_path / "data") as ui:
+        ui.create(CRONTABS, "other", apiVersion="example.com/v1", kind="CronTab")
+        save(path, crd_of("Other", "others"))
+        page.goto(ui.link)
+        page.get_by_role("link", name="1 file problem").click()
+        expect(page.get_by_text("did not come from the files: CronTab default/other")).to_be_visible()
+        assert ui.api.get(f"{CRONTABS}/other").is_success
+
+
 def test_saving_a_crd_leaves_its_objects_alone(page, tmp_path) -> None:
     save(tmp_path / "crd.yaml", make_crd())
     save(tmp_path / "objects.yaml", crontab("changed", replicas=2), crontab("deleted"))

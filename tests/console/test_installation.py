@@ -27,9 +27,9 @@ pytestmark = pytest.mark.slow
 class Files:
     """Installs manifests in a test server as ``crdkit ui`` does."""
 
-    def __init__(self, server: Server) -> None:
+    def __init__(self, server: Server, **options: bool) -> None:
         self._backend = backend_of(server)
-        self._installation = Installation(self._backend.server.registry, None)
+        self._installation = Installation(self._backend.server.registry, None, **options)
 
     def save(self, inputs: list[Input]) -> list[str]:
         self._backend.run(self._installation.update(inputs))
@@ -86,6 +86,22 @@ def test_a_crd_that_did_not_come_from_the_files_is_never_deleted(apiserver: Serv
     assert "field is immutable" in files.save(placed("a.yaml", make_crd(scope="Cluster")))[0]
     files.save([])
     assert apiserver.get("CustomResourceDefinition", "crontabs.example.com")["metadata"]["uid"] == uid
+
+
+@pytest.mark.parametrize("later", [[], [make_crd(scope="Cluster")]], ids=["removed", "replaced"])
+def test_a_persistent_store_keeps_the_custom_resources_of_others(apiserver: Server, later: list[Any]) -> None:
+    files = Files(apiserver, is_persistent=True)
+    files.save(placed("a.yaml", make_crd(), crontab("own"), crontab("recreated")))
+    apiserver.delete("CronTab", "recreated")
+    for name in ("adopted", "recreated"):
+        apiserver.apply(crontab(name))
+    files.save(placed("a.yaml", make_crd(), crontab("adopted")))
+    for name, others in (("adopted", "CronTab default/adopted, "), ("recreated", "")):
+        problem = files.save(placed("a.yaml", *later))[0]
+        assert problem.endswith(f"did not come from the files: {others}CronTab default/recreated")
+        apiserver.delete("CronTab", name)
+    assert files.save(placed("a.yaml", *later)) == []
+    assert [crd["spec"]["scope"] for crd in apiserver.list("CustomResourceDefinition")] == ["Cluster"] * len(later)
 
 
 def test_a_file_is_not_read_while_an_editor_saves_it(tmp_path: Path) -> None:

@@ -9,6 +9,7 @@ from crdkit.apiextensions.crd.model import CRD
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.controllers.client import Client, ignore_concurrent_changes
+from crdkit.apiserver.controllers.crd_finalizer import instance_prefix
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method, TargetCluster
 from crdkit.checkers.validate.crd_sources.crd_cache import without_placeholder_ca
@@ -25,6 +26,12 @@ async def needs_replacement(registry: Registry, manifest: JsonObject) -> bool:
         return False
     created = await cluster.apply(resource, manifest, DeployClient(Method.CREATE), dry_run=True)
     return created.code == 409  # The server reports that a name is taken only after validation and admission.
+
+
+def custom_resources(registry: Registry, manifest: JsonObject) -> list[JsonObject]:
+    """Return the stored objects of a CRD, also if it serves no version."""
+    prefix = instance_prefix(manifest["metadata"]["name"])
+    return [json.decode(entry.value) for entry in registry.cache.list(prefix).entries]
 
 
 async def remove_crd(registry: Registry, manifest: JsonObject) -> None:

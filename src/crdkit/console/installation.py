@@ -21,10 +21,11 @@ from crdkit.checkers.manifests.origin import PLAIN, Origin
 from crdkit.checkers.public import hook_events, is_stored
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.validate.applier import Applier
-from crdkit.console.crd_removal import needs_replacement, remove_crd
+from crdkit.console.crd_removal import custom_resources, needs_replacement, remove_crd
 from crdkit.testing.installation.installer import Installer
 from crdkit.testing.installation.order import is_crd
 from crdkit.testing.installation.steps import Delete
+from crdkit.testing.traces.facts import listed
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
@@ -42,9 +43,11 @@ class Installation:
     """Installs manifests repeatedly. A problem is reported, and does not keep the other objects from being applied.
 
     An unchanged manifest is not sent again, so that the changes which clients have made to its object survive.
+    If the store ``is_persistent``, no custom resource is deleted with its CRD unless the files have created it.
     """
 
-    def __init__(self, registry: Registry, simulation: Simulation | None) -> None:
+    def __init__(self, registry: Registry, simulation: Simulation | None, *, is_persistent: bool = False) -> None:
+        self._is_persistent = is_persistent
         self._registry = registry
         self._simulation = simulation
         self._cluster = TargetCluster(registry)
@@ -52,6 +55,8 @@ class Installation:
         """The accepted manifests that the files still have, by their JSON text."""
         self._crds: dict[ObjectKey, Document] = {}
         """The CRDs that came from the files. No others are ever deleted."""
+        self._created: set[str] = set()
+        """The UIDs of the objects that the files have created."""
         self._finished_hooks: set[bytes] = set()
         """The JSON text of each hook that had no error."""
         self._was_stored: dict[ObjectKey, bool] = {}
@@ -94,8 +99,8 @@ class Installation:
             content: old for content, old in self._applied.items() if content in contents or is_unreadable(old.document)
         }
         for key, crd in list(self._crds.items()):
-            if key not in keys and not is_unreadable(crd):
-                await self._remove_crd(self._crds.pop(key))
+            if key not in keys and not is_unreadable(crd) and await self._remove_crd(crd):
+                del self._crds[key]
         unchanged = {object_key(old.document.value) for old in self._applied.values()}
         for crd in filter(is_crd, documents):
             # Of two manifests for one CRD, the rejected one must not replace the other at every update.
@@ -103,21 +108,28 @@ class Installation:
             if is_changed and await needs_replacement(self._registry, crd.value):
                 await self._remove_crd(crd)
 
-    async def _remove_crd(self, crd: Document) -> None:
+    async def _remove_crd(self, crd: Document) -> bool:
+        """Delete a CRD, or report why not. Return whether it is gone."""
         try:
-            await remove_crd(self._registry, crd.value)
+            stored = custom_resources(self._registry, crd.value) if self._is_persistent else []
+            others = [obj for obj in stored if obj["metadata"]["uid"] not in self._created]
+            if not others:
+                await remove_crd(self._registry, crd.value)
+                return True
+            cause = f"it has custom resources that did not come from the files: {listed(map(display_name, others))}"
         except (StatusError, TimeoutError) as error:
             cause = str(error) or "its finalizers have not finished"
-            self._fail(crd, f"the earlier {display_name(crd.value)} cannot be deleted: {cause}")
+        self._fail(crd, f"the earlier {display_name(crd.value)} cannot be deleted: {cause}")
+        return False
 
     async def _send(self, applier: Applier, charts: set[Origin], documents: Sequence[Document]) -> list[JsonObject]:
         """Report on all ``documents``, send those that need it, and return the objects that were stored."""
-        sent = set()
+        sent: dict[int, bool] = {}  # Whether the object existed before.
 
         def known(number: int) -> ValidationResult | None:
             response = self._known_response(documents[number], charts)
             if response is None:
-                sent.add(number)
+                sent[number] = is_stored(self._registry, documents[number])
             return response
 
         report, responses = await applier.send([Input(document.file, document) for document in documents], known)
@@ -128,6 +140,8 @@ class Installation:
         for subject in stored:
             document = documents[subject.number]
             self._applied[_content(document)] = _Applied(document, responses[subject], self._crd_of(document))
+            if not sent[subject.number]:
+                self._created.add(self._cluster.uid_of(document.value))
             if is_crd(document) and not self._was_stored[key := object_key(document.value)]:
                 self._crds[key] = document
         return [report.objects[subject] for subject in stored]

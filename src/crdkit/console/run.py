@@ -51,10 +51,10 @@ class Console:
 
     @asynccontextmanager
     async def serve(
-        self, server: Server, address: Address, simulation: Simulation | None = None
+        self, server: Server, address: Address, simulation: Simulation | None = None, *, is_persistent: bool = False
     ) -> AsyncIterator[None]:
         """Apply the manifests to a started server, and serve its console for the duration of the context."""
-        installation = Installation(server.registry, simulation)
+        installation = Installation(server.registry, simulation, is_persistent=is_persistent)
         await installation.update(self._files.inputs if self._files else ())
         self.report = installation.report
         workers = WorkerPool()

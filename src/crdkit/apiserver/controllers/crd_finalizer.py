@@ -74,7 +74,7 @@ class CRDFinalizer(Controller):
     def _on_instance_event(self, event: Event) -> None:
         if event.kind is EventKind.DELETE:
             for name in self._waiting:
-                if event.key.startswith(_instance_prefix(name)) and not self._has_instances(name):
+                if event.key.startswith(instance_prefix(name)) and not self._has_instances(name):
                     self.queue.add(name)
 
     @override
@@ -126,7 +126,7 @@ class CRDFinalizer(Controller):
         return list(errors)
 
     def _has_instances(self, name: str) -> bool:
-        return bool(self.cache.list(_instance_prefix(name), limit=1).entries)
+        return bool(self.cache.list(instance_prefix(name), limit=1).entries)
 
     async def _update(self, name: str, transition: Callable[..., JsonObject | None], *message: str) -> None:
         """Record the progress of a CRD's cleanup in its status, unless the cleanup is already over.
@@ -140,6 +140,7 @@ class CRDFinalizer(Controller):
         )
 
 
-def _instance_prefix(name: str) -> str:
+def instance_prefix(name: str) -> str:
+    """Return the storage key prefix of the custom resources of the CRD with a name."""
     plural, _, group = name.partition(".")
     return f"/registry/{group}/{plural}/"

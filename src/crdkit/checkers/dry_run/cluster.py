@@ -144,6 +144,12 @@ class TargetCluster:
         """Return whether an object with a manifest's namespace and name is stored."""
         return self._stored(resource, manifest) is not None
 
+    def uid_of(self, manifest: JsonObject) -> str:
+        """Return the UID of the stored object of a manifest, or the empty string if there is none."""
+        resource = self.find(manifest)
+        entry = self._stored(resource, manifest) if resource else None
+        return string_at(json.decode(entry.value), "metadata", "uid") if entry else ""
+
     def crd_problems(self, name: str) -> list[str]:
         """Return the messages of the conditions that keep a stored CRD from being served."""
         crd = self._registry.crds.get(name)
