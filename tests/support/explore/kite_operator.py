@@ -110,7 +110,8 @@ def write(kite, resource, obj):
     owner = {"apiVersion": "example.com/v1", "kind": "Kite", "name": name, "uid": uid, "controller": True}
     owner["blockOwnerDeletion"] = True
     annotations = kite["spec"].get("annotations", {})
-    if current := CACHE[resource].get((namespace, name)):
+    is_forgotten = "forgets" in BUGS and once((uid, resource))  # Each process creates its own children.
+    if not is_forgotten and (current := CACHE[resource].get((namespace, name))):
         if "only-creates" in BUGS or "cache" in BUGS:
             return
         if "ignores" in BUGS:  # Only the annotations are updated.

@@ -233,6 +233,8 @@ class Category(enum.StrEnum):
     """Something that an object asks for has no effect."""
     CRASH = "crash"
     """A program has failed."""
+    OPERATOR = "operator"
+    """The operator that ``crdkit explore`` supervises was killed, has exited or was restarted."""
     RESET = "reset"
     """The test server has returned to its checkpoint, and the trace has discarded what had happened since then."""
 

@@ -225,6 +225,8 @@ class Wait(Line, tag="wait"):
     seconds: float = 0
     message: str = ""
     failed: bool = False
+    finding: str = ""
+    """If the wait is a step of ``crdkit explore`` and no part of a test, what was wrong after it."""
 
 
 AnyLine: TypeAlias = Start | End | Log | Request | ChangeLine | Unchanged | Note | Delivery | Wait

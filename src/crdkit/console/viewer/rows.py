@@ -199,6 +199,7 @@ def _remarks(row: Row) -> list[Remark]:
     elif isinstance(line, Wait):
         outcome, tone = ("Failed after", "error") if line.failed else ("Ended after", "neutral")
         remarks += [Remark("Waited", line.message), Remark(outcome, f"{line.seconds:.1f} s", tone)]
+        remarks.append(Remark("Found", line.finding, "error"))
     elif isinstance(line, LogEntry) and line.omitted:
         remarks.append(Remark("Earlier lines that the trace lacks", f"{line.omitted:,}"))
     remarks += [Remark("Because", reason) for reason in dict.fromkeys(change.reason for change in row.changes)]
@@ -247,7 +248,7 @@ def _field_text(field: Field) -> str:
 
 def _matching_fields(changes: Sequence[ChangeLine], words: Sequence[str]) -> Iterable[Field]:
     """Return the fields of some objects that have one of some words. A changed one comes with its old value."""
-    found = []
+    found: list[Field] = []
     for change in changes:
         stored = differences({}, change.object or change.previous)
         fields = [*(Field(format_path(path), old, new) for path, old, new in stored), *_updated_fields([change])]

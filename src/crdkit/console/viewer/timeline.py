@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.trace.entries import Category
 from crdkit.apiserver.trace.lines import ChangeLine, Line, Note, Request, Wait
 from crdkit.console.changes import client_of
 from crdkit.console.viewer.objects import ObjectIndex, resource_of
@@ -125,7 +126,7 @@ def filters_for(line: Line) -> JsonObject | None:
 
 def _is_context(line: Line) -> bool:
     """Return whether a line says what a program was doing, which can explain the rows of any client or object."""
-    return isinstance(line, LogEntry)
+    return isinstance(line, LogEntry) or (isinstance(line, Note) and line.category == Category.OPERATOR)
 
 
 def _is_discovery(line: Line) -> bool:

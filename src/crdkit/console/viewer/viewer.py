@@ -21,7 +21,7 @@ from crdkit.console.viewer.objects import ObjectIndex, TracedObject
 from crdkit.console.viewer.rows import MAX_TEXT_LENGTH, Row, RowFormatter, collapsed, is_rejected, start_of
 from crdkit.console.viewer.timeline import Filters, Timeline, activity, filters_for
 from crdkit.testing.traces import waits
-from crdkit.testing.traces.facts import Fact, listed, program_of
+from crdkit.testing.traces.facts import Fact, clock, listed, program_of
 from crdkit.testing.traces.index import WRITE_VERBS, Index, changes_nothing
 from crdkit.testing.traces.reading import Section
 from crdkit.testing.traces.summary import Summary, summarize
@@ -105,6 +105,7 @@ class SectionPages:
     """Responds to the queries about one section. Its summary and its indexes are built when they are first needed."""
 
     def __init__(self, section: Section) -> None:
+        _date_writes(section)
         self._section = section
 
     @cached_property
@@ -147,13 +148,17 @@ class SectionPages:
             {"heading": topic.heading, "facts": list(map(self._describe_fact, topic.facts))} for topic in summary.topics
         ]
         wait_facts = topics[0]["facts"] if summary.waits else []
+        awaited = wait_facts[0]["object"] if wait_facts else None
         for fact, period in zip(wait_facts, summary.waits, strict=True):
             # The reads of a list are about no object, so a filter would hide them.
             about = fact["object"]["id"] if period.target.name else ""
             fact["filters"] = {"about": about, "at": str(period.start)}
+            if isinstance(wait := period.target, Wait) and wait.finding:
+                fact["text"] = f"{clock(period.start)} explore waited {wait.message}, and found: {wait.finding}"
+                awaited = fact["object"]  # The operator may have watched another object for longer.
         return {
             "failure": shortened(self._section.failure, MAX_TEXT_LENGTH),
-            "awaited": wait_facts[0]["object"] if wait_facts else None,
+            "awaited": awaited,
             "topics": topics,
             "omissions": list(summary.omissions),
         }
@@ -251,6 +256,14 @@ class SectionPages:
         deliveries = [delivery for delivery in self._section.deliveries if change.revision in delivery.revisions]
         details = {"receivers": listed(map(program_of, deliveries)), "remarks": self._formatter.remarks_about(change)}
         return changes.describe_change(change) | details
+
+
+def _date_writes(section: Section) -> None:
+    """Give each write the time of its first change, so that it has one time on all tabs, before any reaction to it."""
+    times = {change.revision: change.time for change in section.of_type(ChangeLine)}
+    for request in section.of_type(Request):
+        if request.revisions:
+            request.time = times.get(request.revisions[0], request.time)
 
 
 def _page_at(

@@ -140,8 +140,10 @@ class ExplorationReport:
         """Write the runs that the findings refer to, and a reference run, to a trace file. Raises `OSError`."""
         files.append(path, sections.of_reference(self.reference))
         for finding in self.findings:
-            failure = f"{finding.title}.\n{self._hide(str(finding.lead.difference))}"
-            if lines := list(sections.of_finding(finding.lead, finding.label, failure, self.reference)):
+            difference = self._hide(str(finding.lead.difference))
+            if lines := list(
+                sections.of_finding(finding.lead, finding.label, finding.title, difference, self.reference)
+            ):
                 files.append(path, lines)
                 finding.viewer = shlex.join(["crdkit", "ui", str(path), "--test", finding.label])
 

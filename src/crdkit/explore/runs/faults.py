@@ -62,7 +62,7 @@ def _arm(run: Run, history: InjectedFault) -> None:
     else:
         fault = Fault(matcher, drop=True, nth=history.number, changes_only=True)
     if history.type in ("kill", "down"):
-        fault.on_drop = run.operator.programs.kill
+        fault.on_drop = run.operator.kill
     run.operator.stays_down = history.type == "down"
     run.operator.fault = run.cluster.monitor.inject(fault)
 

@@ -7,6 +7,8 @@ from collections.abc import Iterable
 from typing import Final
 
 from crdkit.apiserver.test_hooks.faults import Fault
+from crdkit.apiserver.trace.entries import Category
+from crdkit.apiserver.trace.lines import Note
 from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
@@ -45,6 +47,8 @@ class Operator:
         """Whether the operator is not restarted once the fault has fired."""
         self.exits: list[tuple[float, int]] = []
         """The time in the run and the status of each exit that has followed a fault, apart from kills."""
+        self.notes: list[Note] = []
+        """The kills, exits and restarts, as lines for the trace. The server does not see those of a command."""
         self.has_work = False
         """Whether a step after step 0 has begun.
 
@@ -74,6 +78,7 @@ class Operator:
         """Kill the operator. The next calls of `update` restart it."""
         self._is_killed = True
         self.programs.kill()
+        self._record("explore killed the operator")
 
     def stop(self) -> None:
         """Stop the programs, whose workloads must have been scaled down. Raises `ExploreError`."""
@@ -100,6 +105,10 @@ class Operator:
         elif self.is_starting:
             self._check_start()
 
+    def _record(self, message: str) -> None:
+        if not self.notes or self.notes[-1].message != message:  # Each update sees an exit, until the restart.
+            self.notes.append(Note(time=round(time.time(), 6), category=Category.OPERATOR, message=message))
+
     def _note_start(self) -> None:
         self.is_starting = True
         self._is_watching = False
@@ -108,6 +117,8 @@ class Operator:
 
     def _on_exit(self, status: int) -> None:
         """Restart the operator after an exit that a fault or a kill explains. Otherwise raise `Crashed`."""
+        if status != KILLED:
+            self._record(f"the operator exited with status {status}")
         # Some operators exit on purpose while they set up their certificates.
         is_deliberate = status == 0 and not self._cluster.command
         if not (self.has_met_fault or self._is_killed or is_deliberate):
@@ -123,6 +134,7 @@ class Operator:
             self._cluster.monitor.inject(self.faults_at_restart.pop())
         self._restarts += 1
         self._release_locks()
+        self._record("explore restarted the operator")
         self.programs.restart()
         self._note_start()
 

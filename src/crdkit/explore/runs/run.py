@@ -166,6 +166,7 @@ class Run:
         start_time = self.journal.start_time
         output = self.journal.output if self.cluster.command else []
         lines = self._section_lines([(start_time + line.seconds, f"{line.text}\n".encode()) for line in output])
+        lines[-1:-1] = [note.encode() for note in self.operator.notes]
         return Recording(zlib.compress(b"".join(lines), 1), start_time)
 
     def _run_script(self, script: str) -> None:

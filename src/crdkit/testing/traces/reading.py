@@ -142,17 +142,7 @@ def parse(lines: Iterable[bytes]) -> list[Section]:
                 raise InvalidTrace(f"line {number} is damaged: expected a section")
             elif line:
                 _add(sections[-1], line, objects)
-        for section in sections:
-            _date_writes(section)
     return sections
-
-
-def _date_writes(section: Section) -> None:
-    """Give each write the time of its first change, so that it has one time everywhere, before any reaction to it."""
-    times = {change.revision: change.time for change in section.of_type(ChangeLine)}
-    for request in section.of_type(Request):
-        if request.revisions:
-            request.time = times.get(request.revisions[0], request.time)
 
 
 def _add_unfinished(sections: list[Section]) -> None:
