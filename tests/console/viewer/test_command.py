@@ -100,10 +100,11 @@ def run_ui(directory, *arguments: str) -> subprocess.CompletedProcess[str]:
             "a.jsonl: line 3 is damaged: JSON is malformed: invalid character (byte 0)",
         ),
         (HEADER.replace(b"1", b"2"), "a.jsonl: this version of crdkit reads only traces of version 1"),
+        (HEADER + b'{"type":"sec', "a.jsonl: the trace is cut off before its first section"),
         (HEADER, "a.jsonl: the trace is empty"),
         (b'{"level":"info"}\n', "a.jsonl is not a trace of crdkit"),
     ],
-    ids=["damaged", "later", "empty", "foreign"],
+    ids=["damaged", "later", "cut", "empty", "foreign"],
 )
 def test_unusable_file_gets_one_line(tmp_path, content, message) -> None:
     (tmp_path / "a.jsonl").write_bytes(content)

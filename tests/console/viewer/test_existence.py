@@ -16,7 +16,10 @@ TERMINATING = {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["a.te
 def describe(*lines: dict) -> list[str]:
     section = parse_section(lines)
     obj = ObjectIndex(section).by_id["configmaps/default/a"]
-    return [existence.state_of(obj, section), *(statement.text for statement in existence.statements(obj, Index(section)))]
+    return [
+        existence.state_of(obj, section),
+        *(statement.text for statement in existence.statements(obj, Index(section))),
+    ]
 
 
 CASES = {

@@ -37,7 +37,7 @@ def test_change_has_its_own_row_only_without_a_request() -> None:
         ("request", "ConfigMap default/a", ["spec.x", "timeout"]),
         ("change", "ConfigMap default/ab", []),
         ("request", "ConfigMap default/c", ["not found"]),
-        ("request", "configmaps in default", ["its Namespace was deleted"]),
+        ("request", "configmaps in default", ["its Namespace was deleted", "ConfigMap default/a"]),
         ("note", "ConfigMap default/c", ["m"]),
     ]
 

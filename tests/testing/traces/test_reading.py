@@ -37,6 +37,25 @@ def test_unfinished_last_line_is_left_out(tmp_path: Path) -> None:
     assert summary.summarize(sections).omissions == ["the last moments of a server that did not stop normally"]
 
 
+def test_each_cut_inside_a_section_is_noticed(tmp_path: Path) -> None:
+    section = SECTION + CREATE + b'{"type":"end","time":4}\n'
+    content = HEADER + section * 2
+    for size in set(range(1, len(content))) - {len(HEADER), len(HEADER + section)}:
+        if size < len(HEADER + SECTION):
+            with pytest.raises(reading.InvalidTrace, match="cut off before its first section"):
+                read(tmp_path, content[:size])
+        else:
+            expected = [True, False] if size > len(HEADER + section) else [False]
+            assert [each.is_complete for each in read(tmp_path, content[:size])] == expected
+
+
+def test_progress_is_in_mebibytes(tmp_path: Path) -> None:
+    (tmp_path / "trace").write_bytes(HEADER + SECTION + (b'{"type":"note"}' + b" " * 700_000 + b"\n") * 3)
+    progress: list[int] = []
+    reading.read(tmp_path / "trace", progress.append)
+    assert progress == [0, 0, 1, 1]
+
+
 @pytest.mark.parametrize(
     ("content", "message"),
     [
