@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import json
+import ssl
+import threading
+from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -10,8 +13,9 @@ import httpx2
 import pytest
 
 from crdkit.options.syntax import parse_switches
-from crdkit.testing import Rejected, Server
+from crdkit.testing import Rejected, Server, WaitTimeout
 from scripts.support.waiting import wait_until
+from tests.support.testing import kites
 from tests.support.testing.kites import CRD, KITES, kite
 
 pytestmark = pytest.mark.slow
@@ -171,3 +175,39 @@ def test_token_survives_a_reset_only_if_its_account_does() -> None:
         with httpx2.Client(base_url=server.url, trust_env=False) as client:
             codes = [client.get("/api", headers={"Authorization": f"Bearer {token}"}).status_code for token in tokens]
         assert codes == [200, 401]
+
+
+def test_client_that_accepts_only_certificates_is_the_service_account(server: Server, tmp_path: Path) -> None:
+    def client_of(name: str) -> httpx2.Client:
+        server.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}})
+        user = json.loads(Path(server.kubeconfig_for(name)).read_text())["users"][0]["user"]
+        (tmp_path / name).write_bytes(
+            b"".join(b64decode(user[f"client-{part}-data"]) for part in ("certificate", "key"))
+        )
+        context = ssl.create_default_context(cafile=server.certificate_authority)
+        context.load_cert_chain(tmp_path / name)
+        return httpx2.Client(base_url=server.url, verify=context)
+
+    for name in ("first", "second"):
+        with client_of(name) as client:
+            review = client.post("/apis/authentication.k8s.io/v1/selfsubjectreviews", json={}).json()
+            assert review["status"]["userInfo"]["username"] == f"system:serviceaccount:default:{name}"
+            assert client.get("/api/v1/secrets").status_code == 403
+            assert client.get("/api/v1/secrets", headers={"Authorization": "Bearer wrong"}).status_code == 401
+            server.delete("ServiceAccount", name)
+            assert client.get("/api/v1/secrets").status_code == 401
+
+
+@pytest.mark.parametrize("method", ["wait_for", "wait_for_request", "wait_until_idle"])
+def test_waits_for_a_kind_that_is_installed_later(server: Server, http: httpx2.Client, method: str) -> None:
+    def install() -> None:
+        server.apply(kites.CRD.replace("kite", "drone").replace("Kite", "Drone"))
+        http.post(kites.KITES.replace("kite", "drone"), json=kites.kite() | {"kind": "Drone"})
+
+    arguments = {"wait_for": {"name": "a"}, "wait_for_request": {}, "wait_until_idle": {"quiet": 0.01}}[method]
+    with pytest.raises(WaitTimeout, match='have a resource type "Drone"'):
+        getattr(server, method)(kind="Drone", timeout=0, **arguments)
+    operator = threading.Timer(0.1, install)
+    operator.start()
+    getattr(server, method)(kind="Drone", **arguments)
+    operator.join()

@@ -82,6 +82,10 @@ def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> Use
         if request.headers.get(b"authorization"):
             return None
         return _subprotocol_user(authenticator, request) or certificates.user_from_certificate(certificate, der)
+    if token := authenticator.certificate_tokens.get(der):
+        if request.headers.get(b"authorization"):
+            return None
+        return _subprotocol_user(authenticator, request) or authenticator.authenticate(f"Bearer {token}", [])
     if authenticator.front_proxy is None:
         return certificates.user_from_certificate(certificate, der)
     return authenticator.front_proxy.user(certificate, der, request.headers.with_prefix(b""))

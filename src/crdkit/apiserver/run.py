@@ -201,7 +201,7 @@ class Server:
         on_close(self._cache.close)
         await self._cache.start()
 
-        authenticator = self._create_authenticator()
+        authenticator = self._authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules, settings.kube) if settings.rbac else AlwaysAllow()
         caller: Caller = (http_caller := HttpCaller(self._services, self._has_service, self._resolve))
@@ -325,6 +325,20 @@ class Server:
             return None
         certificate = self._settings.certificate
         return certificate.ca_bundle().decode(errors="replace") if self._tls and certificate else ""
+
+    def certificate_for(self, token: str) -> tls.KeyPair | None:
+        """Return a new client certificate that counts as a token, or None without TLS.
+
+        So its user has the same groups and UID, and it is rejected once the token is. It names no user itself.
+        """
+        from crdkit.apiserver.http.certificates import issue_client_certificate
+
+        if self._tls is None:
+            return None
+        issued = issue_client_certificate("crdkit:token", "crdkit:tokens")
+        self._tls.load_verify_locations(cadata=issued.ca.decode())
+        self._authenticator.certificate_tokens[ssl.PEM_cert_to_DER_cert(issued.certificate.decode())] = token
+        return tls.KeyPair(issued.certificate, issued.key)
 
     def _create_authenticator(self) -> Authenticator:
         options = self._settings.options

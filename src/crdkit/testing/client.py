@@ -204,10 +204,12 @@ class Client:
         `IndexError` counts as false.
 
         Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds (by default the server's).
+        The kind's CRD may be installed during that time, as for the other wait methods.
         """
+        timeout = self._wait_for_kind(kind, timeout)
         path = self._object_path(kind, namespace, name)
         with self._recorded_wait(self._subject(kind, namespace or "default", name), waiting.goal(condition), "get"):
-            for _ in waiting.attempts(self.timeout if timeout is None else timeout):
+            for _ in waiting.attempts(timeout):
                 reason: str | None = "it does not exist"
                 if (obj := self._find(path)) is not None and (reason := waiting.unmet_reason(condition, obj)) is None:
                     return obj
@@ -224,14 +226,32 @@ class Client:
         server's ``timeout`` attribute. Raises `AssertionError` at once if the object has not existed since the last
         reset, since a misspelled name would otherwise always pass.
         """
+        timeout = self._wait_for_kind(kind, timeout)
         path = self._object_path(kind, namespace, name)
         if not self._backend.call(self._may_have_existed, self._resolve(kind), namespace or "default", name):
             raise AssertionError(f"cannot wait for the deletion of {kind} {name}: it has never existed")
         with self._recorded_wait(self._subject(kind, namespace or "default", name), "for its deletion", "get"):
-            for _ in waiting.attempts(self.timeout if timeout is None else timeout):
+            for _ in waiting.attempts(timeout):
                 if (obj := self._find(path)) is None:
                     return
             raise WaitTimeout(f"timed out waiting for the deletion of {kind} {name}\n{self._describe(obj, name)}")
+
+    def _wait_for_kind(self, kind: str | None, timeout: float | None) -> float:
+        """Wait until the server has a kind, if one is given, and return what is left of a timeout or the default.
+
+        An operator can install its own CRDs when it starts. Raises `WaitTimeout`.
+        """
+        seconds = self.timeout if timeout is None else timeout
+        start = time.time()
+        deadline = time.monotonic() + seconds
+        for _ in waiting.attempts(seconds):
+            if kind is None or self._backend.call(kinds.is_known, self._backend.server.registry, kind):
+                return max(deadline - time.monotonic(), 0)
+        self._record(Wait(Subject("", "", ""), f"for the kind {kind} to be served", start, has_failed=True))
+        raise WaitTimeout(
+            f'timed out waiting for the kind {kind}: the server doesn\'t have a resource type "{kind}". '
+            "It is misspelled, or its CRD has not been installed."
+        )
 
     def _subject(self, kind: str, namespace: str, name: str) -> Subject:
         """Return the names under which the trace has an object, given any name of its kind that kubectl accepts."""

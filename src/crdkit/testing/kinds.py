@@ -37,6 +37,11 @@ class RESTMapping(NamedTuple):
         return name in names and qualifier in ("", self.group, f"{self.version}.{self.group}".rstrip("."))
 
 
+def is_known(registry: Registry, name: str) -> bool:
+    """Return whether a name that kubectl accepts means at least one resource."""
+    return any(mapping.has_name(name) for mapping in _mappings(registry))
+
+
 def by_name(registry: Registry, name: str) -> RESTMapping:
     """Find the resource for a name that kubectl accepts, such as ``deploy``, in its preferred version by default.
 

@@ -114,6 +114,7 @@ class RecordingClient(Client):
         Keyword arguments filter the requests, as in ``verb="create", kind="Pod"``; see `Match`. Requests recorded
         before this call count too. Raises `WaitTimeout` after ``timeout`` seconds (by default ``server.timeout``).
         """
+        timeout = self._wait_for_kind(match.get("kind"), timeout)
         subject = Subject("", "", "")
         if "kind" in match:
             name = match.get("name", "")
@@ -123,7 +124,7 @@ class RecordingClient(Client):
         quantity = "a request" if count == 1 else f"{count} requests"
         goal = f"for {quantity} with {criteria}" if criteria else f"for {quantity}"
         with self._recorded_wait(subject, goal):
-            for _ in waiting.attempts(self.timeout if timeout is None else timeout):
+            for _ in waiting.attempts(timeout):
                 if len(requests := self.requests(**match)) >= count:
                     return requests[count - 1]
             raise WaitTimeout(f"timed out with {len(requests)} of {count} requests that match {match}")
@@ -141,6 +142,7 @@ class RecordingClient(Client):
         leader election renews forever, count only if ``kind`` is given. Raises `WaitTimeout` if writes continue for
         more than ``timeout`` seconds (by default the server's).
         """
+        timeout = self._wait_for_kind(match.get("kind"), timeout)
         matcher = self._matcher({"verb": "write", **match})
 
         def counted(requests: Sequence[RequestEntry]) -> list[RequestEntry]:
@@ -151,7 +153,7 @@ class RecordingClient(Client):
         trace = self._backend.trace
         start = time.time()
         last_write = time.monotonic()
-        deadline = last_write + (self.timeout if timeout is None else timeout)
+        deadline = last_write + timeout
         seen = None
         due = 0.0
         while True:

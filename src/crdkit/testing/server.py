@@ -227,7 +227,8 @@ class Server(RecordingClient):
     def kubeconfig_for(self, service_account: str, *, namespace: str = "default") -> str:
         """Write a kubeconfig that authenticates as a ServiceAccount, and return its path.
 
-        Run an operator with it to test its RBAC rules. Raises `Rejected` if the ServiceAccount does not exist.
+        Run an operator with it to test its RBAC rules. It has a token, and for clients that accept none, a certificate
+        for the same user. Raises `Rejected` if the ServiceAccount does not exist.
         """
         # Nothing renews the token in the file, so it has to outlast any advance of the clock.
         request = {"spec": {"expirationSeconds": 2**32}}
@@ -235,15 +236,17 @@ class Server(RecordingClient):
         response = self.request("POST", token_path, request)
         if response.code != 201:
             raise Rejected(response.body)
+        token = response.body["status"]["token"]
         path = self._backend.settings.directory / f"kubeconfig.{namespace}.{service_account}"
         ca_bundle = None if self._options["http"] else self.certificate_authority.read_bytes()
         kubeconfig.write(
             path,
             url=self.url,
-            token=response.body["status"]["token"],
+            token=token,
             ca_bundle=ca_bundle,
             user=service_account,
             namespace=namespace,
+            key_pair=self._backend.call(self._backend.server.certificate_for, token),
         )
         return str(path)
 

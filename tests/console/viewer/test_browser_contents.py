@@ -129,11 +129,11 @@ def test_header_fits_on_a_phone(page, tmp_path) -> None:
 
 @pytest.mark.parametrize("options", [["--trace-file=trace"], []], ids=["chosen file", "cache"])
 def test_run_has_its_command_as_the_title(page, tmp_path, options) -> None:
-    command = [sys.executable, "-m", "crdkit", "run", *options, "--", sys.executable, "-c", "exit(1)"]
+    command = [sys.executable, "-m", "crdkit", "run", *options, "--", "env", "false", "--token=tulip"]
     output = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stderr
     with viewer_process(tmp_path / re.search("crdkit ui (.+)", output)[1].strip("'")) as viewer:
         page.goto(viewer.link)
-        expect(page.get_by_role("heading", level=1)).to_contain_text("-c 'exit(1)'")
+        expect(page.get_by_role("heading", level=1)).to_have_text("env false")
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")

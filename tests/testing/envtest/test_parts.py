@@ -64,7 +64,7 @@ def test_failed_suite_gets_one_summary_and_one_trace(tmp_path: Path) -> None:
     title, _, rejection, omissions, location = run_suite(tmp_path, 3)
     assert title == "crdkit envtest: what the API server saw"
     assert " 403 list Pod by python-httpx2, 2 times: system:serviceaccount:a:b lacked " in rejection
-    assert omissions == "Left out: the last moments of a server that did not stop normally."
+    assert omissions == "Left out: what happened after the trace was cut off, as when a server is killed."
     path = Path(location.removeprefix("Trace: crdkit ui "))
     assert '"kind":"ConfigMap"' in path.read_text()
     assert "xyzzy" not in path.read_text()

@@ -188,7 +188,7 @@ def test_empty_list_names_the_label_that_differs(trace: SectionBuilder) -> None:
     assert trace.summary()[1:3] == [
         "the list of Kite in default with app=web: read 7 times in 3.0s by suite",
         (
-            "No object in the trace was in the list at the end: renamed lacks the label app, but has name=web, "
+            "No object in the trace was in the list at the last read: renamed lacks the label app, but has name=web, "
             "db has the label app=db, other/far is in another namespace."
         ),
     ]

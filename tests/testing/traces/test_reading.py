@@ -34,7 +34,9 @@ def test_change_gets_the_object_of_the_one_before_it(tmp_path: Path) -> None:
 def test_unfinished_last_line_is_left_out(tmp_path: Path) -> None:
     sections = read(tmp_path, HEADER + SECTION + CREATE + UPDATE[:30])
     assert len(sections[0].lines) == 1
-    assert summary.summarize(sections).omissions == ["the last moments of a server that did not stop normally"]
+    assert summary.summarize(sections).omissions == [
+        "what happened after the trace was cut off, as when a server is killed"
+    ]
 
 
 def test_each_cut_inside_a_section_is_noticed(tmp_path: Path) -> None:

@@ -45,6 +45,8 @@ class Authenticator:
     ) -> None:
         self.front_proxy = front_proxy
         self.admin_certificate = admin_certificate
+        self.certificate_tokens: dict[bytes, str] = {}
+        """The token that each of some client certificates, in DER, stands for in a request without one."""
         self.service_accounts, self.audiences = service_accounts, audiences
         self._key = os.urandom(32)
         self._users = {self._digest(token): user.with_group(AUTHENTICATED) for token, user in tokens.items()}

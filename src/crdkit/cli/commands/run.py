@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import os
-import shlex
+import re
 import tempfile
 import time
 from collections.abc import Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
+from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -51,6 +52,7 @@ if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
     from crdkit.testing.envtest.kind.installation import StandIn
 
+_PLAIN_ARGUMENT: Final = re.compile(r"[a-z.][a-z0-9./_-]{0,40}")
 _NOT_STARTED: Final = (126, 127)
 """The exit statuses of a command that could not be started, or of a script that could not start one."""
 
@@ -111,7 +113,8 @@ def run(
     if not command:
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")
     trace_file = Path(flags["trace_file"]).absolute() if flags["trace_file"] else None
-    title = shlex.join(command)
+    # An argument with other characters, or one after an option, can be a password.
+    title = " ".join([Path(command[0]).name, *takewhile(_PLAIN_ARGUMENT.fullmatch, command[1:3])])
     manifests = _read(paths, reading)
     console = serving.create_console(flags["ui_port"]) if flags["ui"] else None
 

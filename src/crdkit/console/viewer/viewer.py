@@ -21,7 +21,7 @@ from crdkit.console.viewer.objects import ObjectIndex, TracedObject
 from crdkit.console.viewer.rows import MAX_TEXT_LENGTH, Row, RowFormatter, collapsed, is_rejected, start_of
 from crdkit.console.viewer.timeline import Filters, Timeline, activity, filters_for
 from crdkit.testing.traces import waits
-from crdkit.testing.traces.facts import Fact, clock, listed, program_of
+from crdkit.testing.traces.facts import Fact, listed, program_of
 from crdkit.testing.traces.index import WRITE_VERBS, Index, changes_nothing
 from crdkit.testing.traces.reading import Section
 from crdkit.testing.traces.summary import Summary, summarize
@@ -153,8 +153,7 @@ class SectionPages:
             # The reads of a list are about no object, so a filter would hide them.
             about = fact["object"]["id"] if period.target.name else ""
             fact["filters"] = {"about": about, "at": str(period.start)}
-            if isinstance(wait := period.target, Wait) and wait.finding:
-                fact["text"] = f"{clock(period.start)} explore waited {wait.message}, and found: {wait.finding}"
+            if isinstance(period.target, Wait) and period.target.finding:
                 awaited = fact["object"]  # The operator may have watched another object for longer.
         return {
             "failure": shortened(self._section.failure, MAX_TEXT_LENGTH),

@@ -141,9 +141,8 @@ class ExplorationReport:
         files.append(path, sections.of_reference(self.reference))
         for finding in self.findings:
             difference = self._hide(str(finding.lead.difference))
-            if lines := list(
-                sections.of_finding(finding.lead, finding.label, finding.title, difference, self.reference)
-            ):
+            title = self._hide(finding.title)
+            if lines := list(sections.of_finding(finding.lead, finding.label, title, difference, self.reference)):
                 files.append(path, lines)
                 finding.viewer = shlex.join(["crdkit", "ui", str(path), "--test", finding.label])
 

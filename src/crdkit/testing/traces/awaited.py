@@ -111,6 +111,8 @@ def _headline(period: Period) -> str:
     if not period.is_wait:
         text = f"{prefix} the last read by {'a wait method' if isinstance(target, Wait) else program_of(target)}"
         return f"{text}, which got {target.code}" if isinstance(target, Request) and target.code >= 400 else text
+    if isinstance(target, Wait) and target.finding:
+        return f"{clock(period.start)} explore waited {target.message}, and found: {target.finding}"
     if isinstance(target, Wait):
         return f"{prefix} the test waited {period.seconds:.1f}s {target.message}, and failed"
     if isinstance(target, Delivery):
@@ -325,7 +327,7 @@ def _about_near_matches(period: Period, selection: Selection, *, is_empty: bool)
             unlabeled.append(text)
     if is_empty:
         others = listed(closest + elsewhere + unlabeled)
-        yield f"No object in the trace was in the list at the end{f': {others}' if others else ''}."
+        yield f"No object in the trace was in the list at the last read{f': {others}' if others else ''}."
     elif closest:
         yield f"Not in the list: {listed(closest)}."
 

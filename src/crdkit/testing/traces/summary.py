@@ -116,7 +116,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
     if omitted := sum(section.omitted for section in sections):
         omissions.append(f"{omitted:,} old entries that no longer fitted into the trace")
     if not all(section.is_complete for section in sections):
-        omissions.append("the last moments of a server that did not stop normally")
+        omissions.append("what happened after the trace was cut off, as when a server is killed")
     return Summary(periods, [topic for topic in topics if topic.facts], omissions)
 
 

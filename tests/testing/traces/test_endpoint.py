@@ -1,0 +1,84 @@
+"""A test in any language asks for its own summary."""
+
+from __future__ import annotations
+
+import shlex
+import subprocess
+import sys
+import time
+from datetime import UTC, datetime, timedelta, timezone
+from pathlib import Path
+
+import httpx2
+import pytest
+
+from crdkit.console.viewer.viewer import section_of_test
+from crdkit.testing import Server
+from crdkit.testing.traces import reading
+from tests.support.programs import needs_kubectl
+from tests.support.testing.kites import KITES, kite
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(autouse=True)
+def private_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+
+
+def reject(http: httpx2.Client, name: str, namespace: str = "default") -> None:
+    assert http.post(KITES.replace("default", namespace), json=kite(name, lines="two")).status_code == 422
+
+
+@pytest.mark.parametrize("zone", [None, UTC, timezone(timedelta(hours=2))])
+def test_summary_has_only_its_own_period(server: Server, http: httpx2.Client, zone: timezone | None) -> None:
+    server.apply(kite("leftover") | {"metadata": {"name": "leftover", "finalizers": ["example.com/keep"]}})
+    server.delete("Kite", "leftover")
+    reject(http, "earlier")
+    http.get("/version")  # A request is recorded after its response.
+    since = datetime.now(zone).isoformat() if zone else time.time()
+    reject(http, "own")
+    http.get(KITES)
+    text = http.get(f"/crdkit/summary?since={since}&test=a%20test").text
+    assert "422 create Kite default/own" in text.replace("kites.example.com", "Kite")
+    assert "earlier" not in text
+    assert "leftover" not in text
+    *_, path, _, title = shlex.split(text.splitlines()[-1])
+    assert section_of_test(reading.read(Path(path)), title).title == "a test"
+
+
+def test_parallel_test_names_its_namespace(http: httpx2.Client) -> None:
+    since = time.time()
+    reject(http, "own")
+    reject(http, "parallel", "kube-public")
+    text = http.get("/crdkit/summary", params={"since": since, "namespace": "default"}).text
+    assert ("default/own" in text, "kube-public" in text) == (True, False)
+
+
+@pytest.mark.parametrize("since", ["", "soon", "nan", "-1", "2027-01-05T10:00:00", "1800000000000", "0:0"])
+def test_invalid_time(http: httpx2.Client, since: str) -> None:
+    response = http.get("/crdkit/summary", params={"since": since})
+    assert (response.status_code, "since must be a past time" in response.text) == (400, True)
+
+
+def test_only_administrators_may_ask(server: Server, http: httpx2.Client) -> None:
+    binding = {
+        "apiVersion": "rbac.authorization.k8s.io/v1",
+        "kind": "ClusterRoleBinding",
+        "metadata": {"name": "alice"},
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"},
+        "subjects": [{"kind": "User", "name": "alice"}],
+    }
+    server.apply(binding)
+    response = http.get("/crdkit/summary?since=0", headers={"Impersonate-User": "alice"})
+    assert (response.status_code, "only members of system:masters" in response.text) == (403, True)
+
+
+@needs_kubectl
+def test_run_does_not_repeat_a_summary_that_was_asked_for() -> None:
+    script = "kubectl create configmap Invalid; kubectl get --raw /crdkit/summary?since=0; exit 1"
+    command = [sys.executable, "-m", "crdkit", "run", "--", "sh", "-c", script]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert "422 create ConfigMap default/Invalid" in result.stdout
+    assert "what the API server saw" not in result.stderr
+    assert "crdkit run: Trace: crdkit ui" in result.stderr
