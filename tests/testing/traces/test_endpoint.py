@@ -13,7 +13,7 @@ import httpx2
 import pytest
 
 from crdkit.console.viewer.viewer import section_of_test
-from crdkit.testing import Server
+from crdkit.testing import Server, WaitTimeout
 from crdkit.testing.traces import reading
 from tests.support.programs import needs_kubectl
 from tests.support.testing.kites import KITES, kite
@@ -45,6 +45,36 @@ def test_summary_has_only_its_own_period(server: Server, http: httpx2.Client, zo
     assert "leftover" not in text
     *_, path, _, title = shlex.split(text.splitlines()[-1])
     assert section_of_test(reading.read(Path(path)), title).title == "a test"
+
+
+@pytest.mark.parametrize("is_used", [False, True])
+def test_retry_for_an_earlier_object_counts_only_if_the_test_uses_that(
+    server: Server, http: httpx2.Client, is_used: bool
+) -> None:
+    (owner,) = server.apply(kite("owner"))
+    reference = {"apiVersion": owner["apiVersion"], "kind": "Kite", "name": "owner", "uid": owner["metadata"]["uid"]}
+    child = kite(lines="two") | {"metadata": {"name": "child", "ownerReferences": [reference]}}
+    http.post(KITES, json=child)
+    http.get("/version")
+    since = time.time()
+    if is_used:
+        http.get(f"{KITES}/owner")
+    http.post(KITES, json=child)
+    text = http.get("/crdkit/summary", params={"since": since}).text
+    assert ("default/child" in text, "retries for objects from before this test (1)" in text) == (is_used, not is_used)
+
+
+def test_delivery_that_began_before_the_test_is_not_denied(server: Server, http: httpx2.Client) -> None:
+    with http.stream("GET", KITES, params={"watch": "true"}) as response:
+        events = response.iter_lines()
+        server.apply(kite("earlier"))
+        next(events)
+        since = time.time()
+        server.apply(kite())
+        next(events)
+        with pytest.raises(WaitTimeout):
+            server.wait_for("Kite", "a", "Ready", timeout=0)
+        assert "The last change reached a watch" in http.get("/crdkit/summary", params={"since": since}).text
 
 
 def test_parallel_test_names_its_namespace(http: httpx2.Client) -> None:

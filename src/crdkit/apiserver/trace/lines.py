@@ -88,6 +88,8 @@ class Start(Typed, tag="section"):
     failure: str = ""
     """The place, the statement and the error with which the test has failed, on several lines."""
     omitted: int = 0
+    leftovers: int = 0
+    """The number of entries in the period of a test that are left out, since they belong to an earlier test."""
 
 
 class End(Typed, tag="end"):

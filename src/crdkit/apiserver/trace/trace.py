@@ -36,7 +36,7 @@ DELIVERY_SECONDS: Final = 0.2
 """How long a `Delivery` takes further revisions. An entry for each event would add much to the cost of a write."""
 _MAX_DELIVERED: Final = 100
 _SERVICE: Final = find_kind("v1", "Service")
-_MAX_DELETED: Final = 200_000
+_MAX_HASHES: Final = 200_000
 
 
 class TraceOverflow(RuntimeError):
@@ -82,6 +82,8 @@ class Trace:
         self._unclaimed: dict[Revision, ChangeEntry] = {}
         self._deleted: set[int] = set()
         """The hashes of the keys of deleted objects."""
+        self._first_rejections: dict[int, float] = {}
+        """When each request was first rejected, by the hash of `_likeness`."""
         self._first_request = self.next_number
         self._first_open = self.next_number
 
@@ -133,7 +135,7 @@ class Trace:
             self.secrets.add_secret(json.decode(event.value))
         elif event.previous is None:
             self.secrets.add_name(event.key.rpartition("/")[2], is_host=event.key.startswith(_SERVICE.prefix))
-        if not event.value and len(self._deleted) < _MAX_DELETED:
+        if not event.value and len(self._deleted) < _MAX_HASHES:
             self._deleted.add(hash(event.key))
         change = self._unclaimed[event.revision] = ChangeEntry(event)
         self.add(change)
@@ -168,6 +170,8 @@ class Trace:
         if origin is Origin.UNAUTHENTICATED:
             self._archive.add(entry)
             return
+        if isinstance(entry, RequestEntry) and entry.code >= 400 and len(self._first_rejections) < _MAX_HASHES:
+            self._first_rejections.setdefault(_likeness(entry), entry.time)
         # A test that polls with the methods of its server must not make `requests` incomplete either.
         is_own_read = origin is Origin.TEST and isinstance(entry, RequestEntry) and entry.is_successful_read
         window = self._others if origin is Origin.SERVER or is_own_read else self._requests
@@ -210,9 +214,13 @@ class Trace:
         changes = [entry for entry in entries if isinstance(entry, ChangeEntry) and entry.event.key.startswith(prefix)]
         return sorted(changes, key=lambda change: change.number)
 
+    def first_rejection(self, request: RequestEntry) -> float:
+        """Return when a request like a rejected one first got that status, in Unix seconds."""
+        return self._first_rejections.get(_likeness(request), request.time)
+
     def may_have_deleted(self, key: str) -> bool:
         """Return whether an object at a storage key has been deleted. After too many deletions, this is always true."""
-        return hash(key) in self._deleted or len(self._deleted) >= _MAX_DELETED
+        return hash(key) in self._deleted or len(self._deleted) >= _MAX_HASHES
 
     def latest_requests(self) -> list[RequestEntry]:
         """Return the requests of clients and tests since `forget_requests` that are still kept. This is thread-safe."""
@@ -236,6 +244,10 @@ class Trace:
     def forget_requests(self) -> None:
         """Leave the requests so far out of the results of `requests`. They stay in the trace."""
         self._first_request = self.next_number
+
+
+def _likeness(request: RequestEntry) -> int:
+    return hash((request.user, request.info.verb, request.info.path, request.name, request.code))
 
 
 class WatchRecorder:

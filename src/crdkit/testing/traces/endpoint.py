@@ -41,11 +41,12 @@ class SummaryHandler(ControlHandler):
             return None
         # Most runs pass, and never need these.
         from crdkit.testing.traces import files, live, summary  # noqa: PLC0415
+        from crdkit.testing.traces.scope import Scope  # noqa: PLC0415
 
         check_types(parameters, {"since": (str,), "test": (str,), "namespace": (str,)})
         since = _parse_time(parameters.get("since", ""))
         title = parameters.get("test") or f"since {parameters['since']}"
-        scope = live.Scope(since, parameters.get("namespace", ""))
+        scope = Scope(since, parameters.get("namespace", ""))
         section = live.LiveSection(self._server, self._settings, self._simulation, title, scope=scope)
         capture = await section.capture(has_failed=True)
 

@@ -20,6 +20,7 @@ from crdkit.apiserver.trace.entries import AnyEntry, Category, ChangeEntry, Deli
 from crdkit.apiserver.trace.lines import Log, ObjectJson, Unchanged
 from crdkit.apiserver.trace.trace import Excerpt
 from crdkit.testing.traces import reading, summary
+from crdkit.testing.traces.scope import Scope
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
@@ -58,24 +59,6 @@ class Capture(NamedTuple):
         return summary.summarize(reading.parse(self.lines))
 
 
-class Scope(NamedTuple):
-    """One test on a server that others use too. It began at a time in Unix seconds, and may have its own namespace."""
-
-    since: float
-    namespace: str = ""
-
-    def has(self, entry: AnyEntry) -> bool:
-        """Return whether an entry of the test's period is not about another namespace."""
-        subject: Subject | None
-        if isinstance(entry, RequestEntry):
-            subject = Subject("", entry.info.namespace, entry.name, entry.info.group, entry.info.resource)
-        else:
-            subject = entry.watcher.subject if isinstance(entry, Delivery) else entry.subject
-        if subject is None or not self.namespace:
-            return True
-        return (subject.name if subject.resource == "namespaces" else subject.namespace) in ("", self.namespace)
-
-
 class LiveSection:
     """The part of a trace with a ``title``, by default from now on. Await its methods on the server's event loop."""
 
@@ -98,7 +81,6 @@ class LiveSection:
         self._scope = scope
         if scope:
             self._start.time = scope.since
-            self.first_number = self._trace.number_at(scope.since)
         self._closing_messages: set[str] = set()
 
     async def capture(
@@ -166,8 +148,8 @@ class LiveSection:
 
     async def _excerpt(self) -> Excerpt:
         if self._scope:  # The closing notes are about the whole run.
-            entries, omitted = self._trace.excerpt(self.first_number)
-            return Excerpt([kept for kept in entries if self._scope.has(kept.entry)], omitted)
+            excerpt, self._start.leftovers = self._scope.select(self._trace)
+            return excerpt
         if self._simulation is not None:
             for note in await self._simulation.closing_notes():
                 if note.message not in self._closing_messages:
