@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Set
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -44,7 +43,7 @@ class Scope(NamedTuple):
             return True
         return (subject.name if subject.resource == "namespaces" else subject.namespace) in ("", self.namespace)
 
-    def _is_leftover(self, entry: AnyEntry, trace: Trace, used: Set[str]) -> bool:
+    def _is_leftover(self, entry: AnyEntry, trace: Trace, used: set[str]) -> bool:
         """Return whether an entry repeats an earlier rejection or Event, for an object that the test has not used."""
         if isinstance(entry, ChangeEntry) and entry.subject and entry.subject.kind == "Event":
             previous = entry.event.previous
