@@ -245,9 +245,8 @@ class _Installer(_Injector):
     async def sync_absent(self, key: str) -> None:
         name = key.removeprefix(self.prefix)
         if name in KINDS_BY_CRD:
-            crd = await self.create(self.kind, kinds.build_crd(name))
-            # Own only a field that cannot differ, so that a server-side apply of the real CRD has no conflicts.
-            entries = [crd["metadata"]["managedFields"][0] | {"fieldsV1": {"f:spec": {"f:group": {}}}}]
+            crd = await self.create(self.kind, kinds.build_crd(KINDS_BY_CRD[name]))
+            entries = kinds.own_fields(crd)
             await self.update(self.kind, with_metadata(self.objects.at(key) or crd, managedFields=entries))
 
 

@@ -66,19 +66,26 @@ CERTIFICATE_SPEC: Final = object_schema(
 ISSUER_SPEC: Final = object_schema(selfSigned=object_schema(), ca=object_schema("secretName", secretName=_STRING))
 
 
-def build_crd(name: str) -> JsonObject:
-    """Return the simulation's CRD with a name in `KINDS_BY_CRD`."""
-    kind = KINDS_BY_CRD[name]
+def build_crd(kind: BuiltinKind) -> JsonObject:
+    """Return a CRD that accepts any object of a kind."""
     version = {"name": "v1", "served": True, "storage": True, "subresources": {"status": {}}, "schema": _ANY_OBJECT}
     return {
-        "metadata": {"name": name},
+        "metadata": {"name": f"{kind.plural}.{kind.group}"},
         "spec": {
-            "group": GROUP,
+            "group": kind.group,
             "names": {"kind": kind.kind, "plural": kind.plural, "shortNames": [*kind.short_names]},
             "scope": "Namespaced" if kind.namespaced else "Cluster",
             "versions": [version],
         },
     }
+
+
+def own_fields(crd: JsonObject) -> list[JsonObject]:
+    """Return the managedFields for a CRD that was just created from `build_crd`.
+
+    They have only a field that cannot differ, so that a server-side apply of the real CRD has no conflicts.
+    """
+    return [crd["metadata"]["managedFields"][0] | {"fieldsV1": {"f:spec": {"f:group": {}}}}]
 
 
 def is_simulated_crd(crd: JsonObject) -> bool:
