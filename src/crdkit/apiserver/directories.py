@@ -11,6 +11,8 @@ STORE: Final = "store"
 REVISIONS: Final = "revisions"
 ADMIN_TOKEN: Final = "admin.token"  # noqa: S105 (a file name)
 CERTIFICATES: Final = "certificates"
+WEBHOOK_CERTIFICATES: Final = "webhook-certificates"
+WEBHOOK_TEMPORARY: Final = "webhooks"
 
 # Files in the certificates directory.
 CA_FILE: Final = "ca.crt"

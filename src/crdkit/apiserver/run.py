@@ -38,6 +38,7 @@ from crdkit.apiserver.filters import Observer
 from crdkit.apiserver.front_proxy import FrontProxy
 from crdkit.apiserver.http import sockets, tls
 from crdkit.apiserver.http.listener import Listener
+from crdkit.apiserver.local_webhooks import LocalCaller
 from crdkit.apiserver.observability.metrics import Metrics
 from crdkit.apiserver.proxy.forwarding import Forwarder
 from crdkit.apiserver.proxy.middleware import ProxyFilter
@@ -206,6 +207,8 @@ class Server:
         authorizer: Authorizer = RbacAuthorizer(rules, settings.kube) if settings.rbac else AlwaysAllow()
         caller: Caller = (http_caller := HttpCaller(self._services, self._has_service, self._resolve))
         on_close(http_caller.close)
+        if settings.local_webhooks:
+            caller = LocalCaller(caller, self._services, settings.local_webhooks)
         if self._components:
             caller = self._components.wrap_caller(caller, self._services)
         self.registry = Registry(

@@ -21,6 +21,7 @@ from crdkit.options.syntax import optional_path
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import ClusterComponents
     from crdkit.apiserver.endpoints.messages import PathHandler
+    from crdkit.apiserver.local_webhooks import LocalWebhooks
     from crdkit.apiserver.trace.lines import Start
 
 LOOPBACK: Final = "127.0.0.1"
@@ -42,6 +43,8 @@ class Settings:
     """The release to emulate, with its feature gates and optional built-in APIs."""
     components: ClusterComponents | None = None
     """The kubelet, the scheduler and the workload controllers, if the server has any."""
+    local_webhooks: LocalWebhooks | None = None
+    """The server on this machine that gets the calls for the Services of webhooks."""
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""
     collection_delay: float = 0

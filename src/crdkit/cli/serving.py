@@ -26,7 +26,7 @@ from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
     from crdkit.apiserver.http.tls import ServingCertificate
-    from crdkit.apiserver.run import Address
+    from crdkit.apiserver.run import Address, Server
     from crdkit.apiserver.settings import Settings
     from crdkit.console.run import Console
     from crdkit.console.watched_files import WatchedFiles
@@ -46,6 +46,8 @@ def configured(flags: Options, kube: KubeVersion, *, temporary: bool = False) ->
     gc.disable()  # Imports create no garbage, and the server enables collection again.
     if flags["port"] is None:
         flags["port"] = 0 if temporary else DEFAULT_PORT
+    if flags["local_webhooks"] and flags["local_webhooks"] in (flags["port"], flags["ui_port"]):
+        raise click.BadParameter("crdkit itself would listen on that port", param_hint="--local-webhooks")
     with _reporting_errors(f"{flags['host']}:{flags['port']}"):
         if not flags["data_dir"] and (temporary or (flags["memory"] and not _has_default_directory())):
             flags["memory"] = True
@@ -72,6 +74,7 @@ def _settings(flags: Options, kube: KubeVersion, directory: Path) -> Iterator[Se
     certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
     from crdkit.apiserver.auth.authentication import TokenFileError
     from crdkit.apiserver.controllers.garbage_collection.collector import REACTION_SECONDS
+    from crdkit.apiserver.local_webhooks import LocalWebhooks
     from crdkit.apiserver.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
     from crdkit.apiserver.settings import Settings
 
@@ -83,6 +86,7 @@ def _settings(flags: Options, kube: KubeVersion, directory: Path) -> Iterator[Se
             certificate=certificate,
             kube=kube,
             components=_simulated_components(flags) if flags["simulate"] else None,
+            local_webhooks=LocalWebhooks(flags["local_webhooks"], directory) if flags["local_webhooks"] else None,
             collection_delay=REACTION_SECONDS,
         )
     except (TokenFileError, PluginNameError) as error:
@@ -175,6 +179,14 @@ def simulation_of(settings: Settings) -> Simulation | None:
     """Return the simulation of a server that `configured` has set up, or None if it simulates no cluster."""
     components = cast("SimulatedComponents | None", settings.components)
     return components.simulation if components else None
+
+
+async def prepare_local_webhooks(server: Server, settings: Settings) -> None:
+    """With ``--local-webhooks``, let a server accept the manifests that are written for cert-manager."""
+    if settings.local_webhooks:
+        from crdkit.cli import companion_crds
+
+        await companion_crds.install(server.registry)
 
 
 def create_console(port: int | None, files: WatchedFiles | None = None) -> Console:

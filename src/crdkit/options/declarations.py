@@ -294,6 +294,17 @@ class Options(ServerOptions, total=False):
         ),
     ]
 
+    local_webhooks: Annotated[
+        int | None,
+        syntax.integer("PORT", 1, 65535),
+        _admission(
+            "Send the calls of admission and conversion webhooks that name a Service to this port on 127.0.0.1, and "
+            "issue the certificate for that server. A kubebuilder manager listens on 9443.",
+            where=EntryPoint.SERVE | EntryPoint.RUN,
+            excludes=("exec", "skip_unresolved_webhooks", "etcd_shared"),
+        ),
+    ]
+
     ui: Annotated[Flag, _console("Also serve the web console. It always listens on loopback only.")]
     ui_port: Annotated[Port, _console("Port of the web console.", described_default="a free one", needs=("ui",))]
 

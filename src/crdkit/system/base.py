@@ -27,6 +27,8 @@ class System(ABC):
     """Whether programs can have mounts and a network of their own, if the machine's settings allow that."""
     is_fork_safe = False
     """Whether a process without threads can fork, and go on using the system's libraries."""
+    temporary_variable = "TMPDIR"
+    """The environment variable from which a Go program takes its temporary directory."""
 
     # Servers
 

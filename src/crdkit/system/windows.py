@@ -25,6 +25,8 @@ _SELECT_LIMIT: Final = 512
 class Windows(System):
     """Windows. It cannot open a directory to flush it, and the standard library cannot measure its memory."""
 
+    temporary_variable = "TMP"
+
     @override
     def new_event_loop(self) -> AbstractEventLoop:
         import asyncio  # noqa: PLC0415 (start-up time)

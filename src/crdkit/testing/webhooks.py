@@ -17,10 +17,10 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, deep_equal
-from crdkit.apiserver.directories import CA_FILE, CERTIFICATE_FILE
+from crdkit.apiserver.directories import CA_FILE
+from crdkit.apiserver.local_webhooks import CERT_NAME, KEY_NAME, local_route
 from crdkit.apiserver.settings import LOOPBACK
-from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
-from crdkit.system import own_files
+from crdkit.apiserver.webhooks.client_config import Service
 from crdkit.testing import waiting
 from crdkit.testing.client import Client
 from crdkit.testing.errors import Denied, WaitTimeout
@@ -138,13 +138,8 @@ class Webhooks:
             with socket.create_server((LOOPBACK, 0)) as probe:
                 port = probe.getsockname()[1]
         directory = self._certificates
-        endpoint = WebhookEndpoint(LOOPBACK, port, directory / "tls.crt", directory / "tls.key", directory / CA_FILE)
-        certificate, end, key = (directory / CERTIFICATE_FILE).read_bytes().partition(b"-----END CERTIFICATE-----\n")
-        own_files.write(endpoint.cert_file, certificate + end, own_files.ANY)
-        own_files.write(endpoint.key_file, key, own_files.ANY)
-        local = ClientConfig(f"{LOOPBACK}:{port}", ca_bundle=endpoint.ca_file.read_bytes())
-        self._routes[Service(namespace, name).host] = local
-        return endpoint
+        self._routes[Service(namespace, name).host] = local_route(port, directory, directory)
+        return WebhookEndpoint(LOOPBACK, port, directory / CERT_NAME, directory / KEY_NAME, directory / CA_FILE)
 
     def _add_route(self, function: ReviewFunction) -> str:
         host = f"function-{len(self._routes):03}.crdkit.invalid"  # Webhooks are called in the order of their names.

@@ -37,6 +37,7 @@ class Admission:
         *,
         source: ParamSource,
         disabled_plugins: Collection[str] = (),
+        has_local_webhooks: bool = False,
     ) -> None:
         self.configurations = Configurations(cache, disabled_plugins)
         self.namespaces = Namespaces(cache)
@@ -46,7 +47,7 @@ class Admission:
         self.validating_prefilter = Prefilter(
             self.configurations, kinds.VALIDATING_WEBHOOKS, kinds.VALIDATING_POLICY, kinds.VALIDATING_POLICY_BINDING
         )
-        self._context = PluginContext(kube, caller, authorizer, self.namespaces, source)
+        self._context = PluginContext(kube, caller, authorizer, self.namespaces, source, has_local_webhooks)
 
     @cached_property
     def chain(self) -> Chain:

@@ -59,12 +59,18 @@ class _Phase(Generic[P]):
     """The active policies and webhooks of the mutating or the validating phase."""
 
     def __init__(
-        self, policies: _Instances[P], binding_kind: kinds.BuiltinKind, webhook_kind: kinds.BuiltinKind
+        self,
+        policies: _Instances[P],
+        binding_kind: kinds.BuiltinKind,
+        webhook_kind: kinds.BuiltinKind,
+        *,
+        is_local: bool,
     ) -> None:
         self._policies = policies
         self._bindings = _Instances(binding_kind, lambda obj, _: Binding(obj["metadata"]["name"], obj["spec"]))
         self._webhooks = _Instances(
-            webhook_kind, lambda obj, kube: [Webhook(spec, kube) for spec in obj.get("webhooks") or ()]
+            webhook_kind,
+            lambda obj, kube: [Webhook(spec, kube, is_local=is_local) for spec in obj.get("webhooks") or ()],
         )
         self._generation = -1
         self._bound: Mapping[P, Sequence[Binding]] = {}
@@ -100,12 +106,16 @@ class Chain:
     def __init__(self, configurations: Configurations, context: PluginContext) -> None:
         self._configurations, self._context = configurations, context
         self._mutating = _Phase(
-            _Instances(kinds.MUTATING_POLICY, MutatingPolicy), kinds.MUTATING_POLICY_BINDING, kinds.MUTATING_WEBHOOKS
+            _Instances(kinds.MUTATING_POLICY, MutatingPolicy),
+            kinds.MUTATING_POLICY_BINDING,
+            kinds.MUTATING_WEBHOOKS,
+            is_local=context.has_local_webhooks,
         )
         self._validating = _Phase(
             _Instances(kinds.VALIDATING_POLICY, ValidatingPolicy),
             kinds.VALIDATING_POLICY_BINDING,
             kinds.VALIDATING_WEBHOOKS,
+            is_local=context.has_local_webhooks,
         )
 
     async def mutate(self, attributes: Attributes, reinvoke_plugins: Callable[[], Awaitable[None]] | None) -> None:

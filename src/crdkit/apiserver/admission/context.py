@@ -19,3 +19,4 @@ class PluginContext:
     authorizer: Authorizer
     namespaces: Namespaces
     params: ParamSource
+    has_local_webhooks: bool

@@ -118,6 +118,7 @@ class Registry:
             self.access_control.authorizer,
             source=Params(cache, self.find_kind),
             disabled_plugins=self.options["disable_admission_plugins"],
+            has_local_webhooks=bool(self.options["local_webhooks"]),
         )
         self.store = Store(self, kube, AdmissionChain(self.admission, AdmissionPlugins(self).for_endpoint), trace)
         self._crd_controllers: CRDReconciler | None = None

@@ -94,7 +94,7 @@ async def _follow_redirects(
     for _ in range(_MAX_REDIRECTS):
         response = await transport.send(config, url, body, referer)
         location = response.location
-        if response.status not in _REDIRECTS or not location:
+        if response.status not in _REDIRECTS or not location or not config.follows_redirects:
             return response
         from crdkit.apimachinery.gocompat import net_url  # noqa: PLC0415 (start-up time)
 

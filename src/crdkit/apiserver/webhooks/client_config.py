@@ -38,6 +38,7 @@ class ClientConfig:
     ca_bundle: bytes = b""
     address: str | None = None
     """The ``host:port`` of the Service, once it has been resolved."""
+    follows_redirects: bool = True
 
     @classmethod
     def parse(cls, client_config: JsonObject, kube: KubeVersion) -> ClientConfig:

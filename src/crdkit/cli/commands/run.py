@@ -47,6 +47,7 @@ from crdkit.testing.traces.live import Capture, LiveSection
 from crdkit.testing.traces.reading import parse
 
 if TYPE_CHECKING:
+    from crdkit.apiserver.local_webhooks import LocalWebhooks
     from crdkit.apiserver.settings import Settings
     from crdkit.simulation.simulation import Simulation
     from crdkit.testing.envtest.kind.installation import StandIn
@@ -62,6 +63,7 @@ _NOT_STARTED: Final = (126, 127)
         "run config/crd -- pytest",
         "run --simulate -- helm install web ./chart",
         "run --exec 'example.com/operator:*=bin/manager' config/default -- make test-e2e",
+        "run --local-webhooks 9443 config/default -- make run",
         "run --in-cluster config/crd -- ./operator",
     ),
 )
@@ -121,14 +123,15 @@ def run(
             await _remove_earlier_logs(section, trace_file)
         if kind:
             await kind.install(address.kubeconfig)
-        if not await _prepare(server, simulation, manifests):
+        await serving.prepare_local_webhooks(server, settings)
+        if not await _prepare(server, simulation, manifests, settings.local_webhooks):
             if simulation and simulation.programs:  # Without programs, the findings above say it all.
                 _explain(section, await section.capture(has_failed=True), trace_file)
             return reporting.EXIT_CANNOT_RUN
         async with console.serve(server, address) if console else nullcontext():
             if console:
                 _report(serving.introduction(address, settings, console))
-            status = await _run_command(command, address, in_cluster, is_temporary=not flags["data_dir"])
+            status = await _run_command(command, address, in_cluster, settings)
         return await _conclude(section, simulation, trace_file, status)
 
     with serving.configured(flags, kube_version, temporary=True) as settings:
@@ -217,8 +220,12 @@ def _explain(section: LiveSection, capture: Capture, trace_file: Path | None) ->
         _report("\n".join([summary.TITLE, *summary.render(summary.summarize(sections), footer)]))
 
 
-async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
+async def _prepare(
+    server: Server, simulation: Simulation | None, manifests: Sequence[Input], local: LocalWebhooks | None
+) -> bool:
     """Install the manifests. Return whether the command can run, after reporting why if it cannot."""
+    if local:
+        local.is_expected = False  # A --data-dir may have the webhook configurations already.
     try:
         await _install(server, simulation, manifests)
     except Rejected as error:
@@ -230,6 +237,8 @@ async def _prepare(server: Server, simulation: Simulation | None, manifests: Seq
         _warn(f"the programs cannot become ready, so the command was not run:\n{error}")
         return False
     finally:
+        if local:
+            local.is_expected = True
         if simulation:
             for line in simulation.setup_warnings:
                 _warn(f"warning: {line}")
@@ -269,13 +278,15 @@ def _check(report: Report) -> None:
         raise Rejected(failure(400, "BadRequest", ""))
 
 
-async def _run_command(command: Sequence[str], address: Address, in_cluster: bool | None, *, is_temporary: bool) -> int:
+async def _run_command(command: Sequence[str], address: Address, in_cluster: bool | None, settings: Settings) -> int:
     kubeconfig = address.kubeconfig.absolute()
     environment = os.environ | (python_site_variables() if in_cluster is None else {})
+    if settings.local_webhooks:
+        environment[SYSTEM.temporary_variable] = str(settings.local_webhooks.temporary)
     if in_cluster and (account := write_service_account(str(kubeconfig))):
         account_files, variables = account
         staging = Path(tempfile.mkdtemp(dir=kubeconfig.parent))
         command = isolated(staging, command, variables, [Mount(account_files, SERVICE_ACCOUNT)], inherits=True)
     remove_discovery_file(address.url)  # An earlier server may have had this port.
-    temporary = kubeconfig.parent if is_temporary else None
+    temporary = None if settings.options["data_dir"] else kubeconfig.parent
     return await run_in_foreground(command, environment, temporary=temporary, kubeconfig=str(kubeconfig))

@@ -6,7 +6,9 @@ import contextlib
 import json
 import re
 import shlex
+from collections.abc import AsyncIterator
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -20,7 +22,7 @@ from crdkit.options.declarations import EntryPoint, Options
 from crdkit.system import SYSTEM, own_files, streams
 
 if TYPE_CHECKING:
-    from crdkit.apiserver.run import Address
+    from crdkit.apiserver.run import Address, Server
     from crdkit.apiserver.settings import Settings
     from crdkit.console.run import Console
 
@@ -76,11 +78,17 @@ def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file:
                 cleanup.callback(_remove_ready_file, ready_file, content)
 
         has_trace = console or is_envtest or flags["trace_file"]
-        run(
-            serving.with_trace(settings, report) if has_trace else settings,
-            announce,
-            console.serve if console else None,
-        )
+        traced = serving.with_trace(settings, report) if has_trace else settings
+        run(traced, announce, partial(_beside_server, settings, console))
+
+
+@contextlib.asynccontextmanager
+async def _beside_server(
+    settings: Settings, console: Console | None, server: Server, address: Address
+) -> AsyncIterator[None]:
+    await serving.prepare_local_webhooks(server, settings)
+    async with console.serve(server, address) if console else contextlib.nullcontext():
+        yield
 
 
 def _has_data_on_standard_output(flags: Options, ready_file: Path | None) -> bool:
@@ -122,6 +130,14 @@ def _banner(address: Address, settings: Settings, console: Console | None) -> st
         token_file = shlex.quote(str(settings.directory / ADMIN_TOKEN))
         next_steps = f"""  curl -H "Authorization: Bearer $(cat {token_file})" {address.url}/apis
 kubectl sends no token over plain HTTP, so it needs --authorization-mode AlwaysAllow."""
+    if local := settings.local_webhooks:
+        next_steps += f"""
+
+Webhooks are called on port {local.port}. To start your manager with their certificate:
+  {SYSTEM.export_command("KUBECONFIG", address.kubeconfig)}
+  {SYSTEM.export_command(SYSTEM.temporary_variable, local.temporary)}
+  kubectl apply -k config/default
+  make run"""
     return f"""{serving.introduction(address, settings, console)}
 Kubeconfig: {address.kubeconfig}
 

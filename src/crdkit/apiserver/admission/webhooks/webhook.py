@@ -40,13 +40,16 @@ class WebhookError(Exception):
 
 
 class Webhook:
-    """An item of the ``webhooks`` list of a mutating or validating webhook configuration."""
+    """An item of the ``webhooks`` list of a mutating or validating webhook configuration.
 
-    def __init__(self, spec: JsonObject, kube: KubeVersion) -> None:
+    If ``is_local``, crdkit has its own CA for a Service, so the ``caBundle`` may be any placeholder.
+    """
+
+    def __init__(self, spec: JsonObject, kube: KubeVersion, *, is_local: bool = False) -> None:
         self.spec = spec
         self.name: str = spec["name"]
         self.ignores_failures: bool = spec["failurePolicy"] == "Ignore"
-        self._kube, self._was_skipped = kube, False
+        self._kube, self._is_local, self._was_skipped = kube, is_local, False
         self._conditions: MatchConditions | None = None
 
     @cached_property
@@ -89,7 +92,7 @@ class Webhook:
         if version is None:
             reason = "webhook does not accept known AdmissionReview versions (v1, v1beta1)"
             raise WebhookError(self.name, f"could not create admission objects: {reason}")
-        if config.ca_bundle and b"-----BEGIN" not in config.ca_bundle:
+        if config.ca_bundle and b"-----BEGIN" not in config.ca_bundle and not (self._is_local and config.service):
             reason = "unable to load root certificates: unable to parse bytes as PEM block"
             raise WebhookError(self.name, f"could not get REST client: {reason}")
         body = encode_request(version, uid, request, objects)
