@@ -8,20 +8,10 @@ from pathlib import Path
 from playwright.sync_api import Browser, Page, sync_playwright
 
 from scripts.support import ROOT
+from tests.support.console.databases import OBJECT, OLD_OBJECT
 from tests.support.console.editors import retype
 from tests.support.console.traces import failed_trace
 from tests.support.console.ui_process import CHROMIUM, DEMO, UiProcess, ui_process, viewer_process
-
-OLD_OBJECT = """\
-apiVersion: demo.example.com/v1
-kind: Database
-metadata:
-  name: orders
-spec:
-  engine: postgres
-  storageGiB: 200
-"""
-OBJECT = OLD_OBJECT.replace("200", "100") + "  tier: production\n  replicas: 2\n  region: eu-west\n"
 
 
 def show_crds(page: Page, ui: UiProcess) -> None:

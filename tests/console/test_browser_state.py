@@ -5,8 +5,8 @@ import json
 import pytest
 from playwright.sync_api import expect
 
-from tests.console.screenshots import OLD_OBJECT
 from tests.support.checkers.crontabs import make_crd, schema, version
+from tests.support.console.databases import OLD_OBJECT
 from tests.support.console.editors import editor, retype
 from tests.support.console.ui_process import DEMO, ui_process
 

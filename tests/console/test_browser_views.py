@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.console.screenshots import OBJECT, OLD_OBJECT
+from tests.support.console.databases import OBJECT, OLD_OBJECT
 from tests.support.console.editors import editor, retype
 from tests.support.console.ui_process import DEMO, ui_process
 

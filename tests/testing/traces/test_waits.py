@@ -118,7 +118,7 @@ def test_reads_that_the_trace_has_only_counted_continue_a_wait(trace: SectionBui
 
 def test_watch_of_one_object_is_a_wait_but_that_of_an_informer_is_not(trace: SectionBuilder) -> None:
     trace.add("delivery", 5, ended=True, seconds=4)
-    trace.add("delivery", 30, ended=True, seconds=30, name="")
+    trace.add("delivery", 30, ended=True, seconds=30, name="", client="informer")
     assert found(trace) == [(1, 5)]
 
 

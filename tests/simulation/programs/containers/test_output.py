@@ -41,8 +41,8 @@ def test_oldest_finished_programs_keep_only_their_tail(monkeypatch: pytest.Monke
     assert outputs[0].tail(3) == b"end"
 
 
-@pytest.mark.parametrize(("size", "expected"), [(4, b" end"), (7, b"t * end"), (11, b"hunter2 end")])
-def test_secrets_are_hidden_if_a_cut_would_split_one(size: int, expected: bytes) -> None:
+@pytest.mark.parametrize(("start", "expected"), [(b"first\n", "xxx"), (b"first ", "...")])
+def test_last_lines_mark_a_cut_within_a_line(start: bytes, expected: str) -> None:
     output = Output()
-    output.hide_secrets = lambda text: text.replace("hunter2", "*")
-    assert output.safe_end(b"start hunter2 end", size) == expected
+    output.append(start + b"x" * TAIL_BYTES, 0)
+    assert [line[:3] for line in output.last_lines()] == [expected]
