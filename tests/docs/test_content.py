@@ -21,7 +21,8 @@ from tests.support.pages import PAGES, code_blocks
 
 
 def test_tutorial_shows_the_whole_kopf_example() -> None:
-    files = {block.filename: block.source for block in code_blocks(ROOT / "docs/guides/pytest.md")}
+    # The first file of each name counts, because the recipes at the end are for another directory.
+    files = {block.filename: block.source for block in reversed(code_blocks(ROOT / "docs/guides/pytest.md"))}
     paths = [path for path in (ROOT / "examples/kopf-operator").iterdir() if path.suffix in (".py", ".yaml", ".ini")]
     assert {path.name: files.get(path.name) for path in paths} == {path.name: path.read_text() for path in paths}
 
