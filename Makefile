@@ -124,7 +124,7 @@ tools: ## Install the programs that the checks use, such as kubectl, Helm and et
 	scripts/install-tools '$(TOOLS)'
 
 lint-workflows: ## Check the GitHub workflows and the shell scripts; needs actionlint and shellcheck
-	shellcheck .ci/run scripts/install-tools scripts/make-venv scripts/test-on-wine scripts/conformance/entrypoint.sh && actionlint
+	shellcheck .ci/run setup/install.sh scripts/install-tools scripts/make-venv scripts/test-on-wine scripts/conformance/entrypoint.sh && actionlint
 
 dist: $(STAMP) ## Build the sdist, build the wheel from it, and check both
 	rm -rf dist

@@ -17,27 +17,21 @@ runs:
     with:
       python-version: "3.13"
       update-environment: false
-  - name: Install crdkit
+  - id: install
+    name: Install crdkit
     shell: bash
     env:
       PYTHON: ${{ steps.python.outputs.python-path }}
-    # Python must import nothing from the checkout, hence the other directory and -I.
-    # Only the wheels in the lock file are downloaded. They include the build backend.
-    run: |
-      cd "$RUNNER_TEMP"
-      unset PYTHONPATH
-      "$PYTHON" -I -m venv "$RUNNER_TEMP/crdkit"
-      install=("$RUNNER_TEMP/crdkit/bin/python" -I -m pip install --quiet --disable-pip-version-check --no-deps)
-      "${install[@]}" --only-binary :all: --requirement "$GITHUB_ACTION_PATH/requirements-action.lock"
-      "${install[@]}" --no-index --no-build-isolation "$GITHUB_ACTION_PATH"
+    run: bash "$GITHUB_ACTION_PATH/setup/install.sh"
   - name: Validate
     shell: bash
     env:
       ARGS: ${{ inputs.args }}
+      PYTHON: ${{ steps.install.outputs.python }}
       SANDBOX: ${{ inputs.sandbox }}
     # The arguments are split without a shell, so that they cannot run commands.
     run: |
-      "$RUNNER_TEMP/crdkit/bin/python" -I -c '
+      "$PYTHON" -I -c '
       import os, shlex
       from crdkit.cli.main import main
       options = ["--output", "github", "--sandbox", os.environ["SANDBOX"]]

@@ -22,6 +22,7 @@ subtrees:
   - file: docs/guides/pytest
   - file: docs/guides/run
   - file: docs/guides/failures
+  - file: docs/guides/operator-ci
   - file: docs/guides/simulation
   - file: docs/guides/fault-injection
   - file: docs/guides/explore

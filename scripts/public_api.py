@@ -68,11 +68,13 @@ def command_line(command: click.Command = main, name: str = "crdkit") -> Iterato
 
 
 def configuration() -> Iterator[str]:
-    """Yield the keys of the configuration file and of a file of test cases, and those of the action and pytest."""
+    """Yield the keys of the configuration file and of a file of test cases, and those of the actions and pytest."""
     yield from _schema_keys(config.json_schema(click.Context(main)), ".crdkit.yaml: ")
     yield from _schema_keys(file_format.json_schema(), "*.test.yaml: ")
-    action = yaml.safe_load((ROOT / "action.yml").read_text(encoding="utf-8"))
-    yield from (f"action.yml: {name}" for name in action["inputs"])
+    for path in ("action.yml", "setup/action.yml"):
+        action = yaml.safe_load((ROOT / path).read_text(encoding="utf-8"))
+        yield from (f"{path}: {name}" for name in action.get("inputs", ()))
+        yield from (f"{path}: output {name}" for name in action.get("outputs", ()))
     yield from (f"pytest: fixture {name}" for name in vars(plugin) if name.startswith("apiserver"))
     parser = Mock()
     plugin.pytest_addoption(parser)

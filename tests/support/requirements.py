@@ -11,6 +11,7 @@ import pytest
 class Requirement(StrEnum):
     """Something that a machine may lack. CONTRIBUTING.md says how to provide each."""
 
+    ACTIONLINT = "actionlint"
     AXE = "axe-core"
     CARGO = "Cargo"
     CHROMIUM = "Chromium"
@@ -49,6 +50,7 @@ class Requirement(StrEnum):
 
 INSTALLABLE: Final = frozenset(
     {
+        Requirement.ACTIONLINT,
         Requirement.AXE,
         Requirement.CARGO,
         Requirement.CHROMIUM,
