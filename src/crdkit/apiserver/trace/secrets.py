@@ -47,8 +47,6 @@ _MAX_KEYS: Final = 1000
 _MAX_PARTS: Final = 200
 """How many passwords are taken from one value."""
 _MAX_ALL_PARTS: Final = 10_000
-_MAX_NEWER: Final = 100
-"""How many new values are searched for on their own, so that a new Secret does not compile all patterns again."""
 _MAX_PLAIN_ANNOTATION: Final = 64
 _MAX_CACHED_LENGTH: Final = 4096
 _KEY: Final = os.urandom(32)
@@ -122,15 +120,15 @@ class _Group:
     """Some values that are searched for together. Nothing is compiled until there is a text to search."""
 
     def __init__(self, values: Iterable[_Value], names: _Names) -> None:
-        self._values = list(values)
+        self.values = list(values)
         self._names = names
 
     @cached_property
     def finder(self) -> Finder[_Value]:
         from crdkit.apiserver.trace.copies import Finder
 
-        parts = islice((part for value in reversed(self._values) for part in _parts(value.data)), _MAX_ALL_PARTS)
-        return Finder((value.data, value) for value in (*self._values, *parts) if not self._names.has(value))
+        parts = islice((part for value in reversed(self.values) for part in _parts(value.data)), _MAX_ALL_PARTS)
+        return Finder((value.data, value) for value in (*self.values, *parts) if not self._names.has(value))
 
     def copies(self, data: bytes) -> Iterator[Copy[_Value]]:
         # An object with the name may have been created since the values were compiled.
@@ -285,20 +283,21 @@ class SecretValues:
 
     def _regroup(self) -> None:
         self._size = sum(len(value.data) + _VALUE_BYTES for value in self._values)
-        is_many = len(self._values) > _MAX_NEWER
-        self._older = [_Group(self._values, self._names)] if is_many else []
-        self._newer = [] if is_many else list(self._values)
-        self._current: tuple[Sequence[_Group], Redactor] | None = None
+        self._groups: list[_Group] = []
+        self._ungrouped = [*self._tokens, *self._values]
+        self._redactor: Redactor | None = None
 
     def _groups_and_redactor(self) -> tuple[Sequence[_Group], Redactor]:
+        """Give the new values a group. It takes in each group that is not larger, so that there are few."""
         with _lock:
-            if len(self._newer) > _MAX_NEWER:
-                self._regroup()
-            if self._current is None:
-                newer = [*self._tokens, *self._newer]
-                groups = [*self._older, _Group(newer, self._names)] if newer else self._older
-                self._current = groups, Redactor(groups, has_digests=self._has_digests)
-            return self._current
+            if self._redactor is None:
+                groups, values = list(self._groups), self._ungrouped
+                while groups and len(groups[-1].values) <= len(values):
+                    values = [*groups.pop().values, *values]
+                self._groups = [*groups, _Group(values, self._names)] if values else groups
+                self._ungrouped = []
+                self._redactor = Redactor(self._groups, has_digests=self._has_digests)
+            return self._groups, self._redactor
 
     def redactor(self) -> Redactor:
         """Return a redactor for the values that are known now. It is the same one until more become known."""
@@ -334,8 +333,8 @@ class SecretValues:
             if not is_new:
                 return
             self._size += len(value.data) + _VALUE_BYTES
-            self._newer.append(value)
-            self._current = None
+            self._ungrouped.append(value)
+            self._redactor = None
             if self._size > MAX_BYTES:
                 while self._size > MAX_BYTES * 3 // 4:
                     oldest = next(iter(self._values))
