@@ -25,7 +25,9 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at
 
 if TYPE_CHECKING:
-    from crdkit.apiserver.trace.copies import Alternatives, Copy, Finder
+    from crdkit.apiserver.trace.copies import Finder
+    from crdkit.apiserver.trace.needles import Copy
+    from crdkit.apiserver.trace.patterns import Alternatives
 
 # ruff: noqa: PLC0415 (the search is loaded only when there is text to hide, to keep start-up fast)
 
@@ -148,7 +150,8 @@ def _may_be_secret(data: bytes) -> bool:
 
 @cache
 def _signs() -> Alternatives:
-    from crdkit.apiserver.trace.copies import SIGNS, Alternatives
+    from crdkit.apiserver.trace.copies import SIGNS
+    from crdkit.apiserver.trace.patterns import Alternatives
 
     return Alternatives([*SIGNS, *_SIGNS])
 
