@@ -25,15 +25,17 @@ _SERVING_CERTS: Final = "k8s-webhook-server/serving-certs"
 """Where controller-runtime looks for those two files, below Go's ``os.TempDir()``."""
 _HEADER: Final = b"Issued by crdkit for --local-webhooks\n"
 """Distinguishes crdkit's files from a user's. PEM allows text before a block."""
+_SIGNATURE: Final = re.compile(rb"\A" + _HEADER)
 
 
-def local_route(port: int, certificates: Path, directory: Path, header: bytes = b"") -> ClientConfig:
+def local_route(port: int, certificates: Path, directory: Path, *, is_private: bool = False) -> ClientConfig:
     """Write the serving certificate in ``certificates`` to ``directory``, and return how to call a server that uses it.
 
-    Only files that begin with ``header`` are replaced. Raises `OSError`.
+    Unless the directory ``is_private``, the files get a header, and only files that have it are replaced.
+    Raises `OSError`.
     """
     certificate, end, key = (certificates / CERTIFICATE_FILE).read_bytes().partition(b"-----END CERTIFICATE-----\n")
-    signature = re.compile(rb"\A" + re.escape(header))
+    header, signature = (b"", own_files.ANY) if is_private else (_HEADER, _SIGNATURE)
     own_files.check(directory / KEY_NAME, signature)  # A user's key must not get another certificate.
     own_files.write(directory / CERT_NAME, header + certificate + end, signature)
     own_files.write(directory / KEY_NAME, header + key, signature)
@@ -55,7 +57,7 @@ class LocalWebhooks:
         serving_certs = own_files.below(directory, f"{WEBHOOK_TEMPORARY}/{_SERVING_CERTS}/{KEY_NAME}").parent
         self.temporary.mkdir(mode=0o700, exist_ok=True)
         GeneratedCertificate(directory / WEBHOOK_CERTIFICATES, _HOST).load()
-        route = local_route(port, directory / WEBHOOK_CERTIFICATES, serving_certs, _HEADER)
+        route = local_route(port, directory / WEBHOOK_CERTIFICATES, serving_certs)
         self.route = replace(route, follows_redirects=False)
 
     def advice(self, error: CallFailed) -> str:

@@ -138,7 +138,7 @@ class Webhooks:
             with socket.create_server((LOOPBACK, 0)) as probe:
                 port = probe.getsockname()[1]
         directory = self._certificates
-        self._routes[Service(namespace, name).host] = local_route(port, directory, directory)
+        self._routes[Service(namespace, name).host] = local_route(port, directory, directory, is_private=True)
         return WebhookEndpoint(LOOPBACK, port, directory / CERT_NAME, directory / KEY_NAME, directory / CA_FILE)
 
     def _add_route(self, function: ReviewFunction) -> str:
