@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -38,7 +39,7 @@ def forms(value):
     return " | ".join([value, encoded, decimal, *quoted])
 """
 TESTS = """
-import json, logging, os, pytest
+import json, logging, os, pytest, warnings
 from crdkit.testing import Denied, Server
 from forms import forms
 
@@ -87,6 +88,18 @@ def test_assertion_on_a_long_copy(apiserver):
     print(copy)
     assert copy + copy == "another"
 
+def test_warning_and_reason(apiserver):
+    apiserver.apply(secret())
+    print(copies())
+    warnings.warn(copies())
+    pytest.xfail(copies())
+
+def test_subtest(apiserver, subtests):
+    apiserver.apply(secret())
+    with subtests.test():
+        print(copies())
+        assert not copies()
+
 def test_own_server():
     with Server() as server:
         server.apply(secret())
@@ -127,9 +140,30 @@ def crdkit(arguments: str, *objects: dict) -> str:
 @pytest.mark.parametrize("option", ["--showlocals", "--tb=native", "--tb=line", "--numprocesses=1"])
 def test_pytest(option: str) -> None:
     Path("test_a.py").write_text(TESTS)
-    output = run_pytest(Path.cwd(), option, "--crdkit-trace-file=../out/trace", "--junit-xml=../out/junit.xml").stdout
-    assert "8 failed" in output
+    files = "--crdkit-trace-file=../out/trace", "--junit-xml=../out/junit.xml", "--override-ini=junit_logging=all"
+    output = run_pytest(Path.cwd(), option, "-rA", *files).stdout
+    assert "10 failed" in output
     assert_hidden(output)
+
+
+@pytest.mark.parametrize(
+    ("comparison", "expected"),
+    [
+        ("'.' * 50 + value + '!' == '.' * 50 + value + '?'", r"- \(hidden \w+\)\?\n"),
+        ("'!' + value + '.' * 50 == '?' + value + '.' * 50", r"- \?\(hidden \w+\)\n"),
+        ("stored['data']['password'] == value", r"assert 'base64(\(hidden \w+\))' == '\1'"),
+    ],
+    ids=["end", "beginning", "encoded"],
+)
+def test_a_failed_comparison_of_strings(comparison: str, expected: str) -> None:
+    Path("test_a.py").write_text(
+        "import json, os\ndef test(apiserver):\n value = 'Zq7vK2mXp9Lw4Rt8'\n"
+        " stored, = apiserver.apply(json.loads(os.environ['SECRET']) | {'stringData': {'password': value}})\n"
+        f" assert {comparison}"
+    )
+    output = run_pytest(Path.cwd()).stdout
+    assert re.search(expected, output), output
+    assert not re.search("Zq7v|4Rt8", output)
 
 
 def test_the_command_for_a_test_whose_parameter_is_a_secret(tmp_path: Path) -> None:

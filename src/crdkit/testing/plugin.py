@@ -291,9 +291,7 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Add what the server saw to the report of a failed test, and the caveats about a pass to that of another."""
     report = yield
-    if (
-        report.longrepr and not report.skipped and "crdkit.testing.server" in sys.modules
-    ):  # Also for a test's own server.
+    if (report.longrepr or report.sections) and _may_have_server():
         from crdkit.testing import plugin_output
 
         plugin_output.finish(report)
@@ -317,6 +315,29 @@ def pytest_runtest_makereport(
     if report.when == "teardown":
         del item.stash[_TRACE]  # pytest keeps each item until the end, and with it the log.
     return report
+
+
+@pytest.hookimpl(tryfirst=True, specname="pytest_runtest_logreport")
+def pytest_runtest_logreport_of_subtest(report: pytest.TestReport) -> None:
+    """Finish the report of a subtest, which gets its captured output after it has been made."""
+    if hasattr(report, "context") and _may_have_server():
+        from crdkit.testing import plugin_output
+
+        plugin_output.finish_sections(report)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_warning_recorded(warning_message: warnings.WarningMessage) -> None:
+    """Finish a warning that no test has caught."""
+    if _may_have_server():
+        from crdkit.testing import plugin_output
+
+        plugin_output.finish_warning(warning_message)
+
+
+def _may_have_server() -> bool:
+    """Return whether this process may have started a server, which can be a test's own."""
+    return "crdkit.testing.server" in sys.modules
 
 
 def _redirect(item: pytest.Item, server: Server) -> None:

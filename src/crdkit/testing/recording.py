@@ -170,7 +170,7 @@ class RecordingClient(Client):
                     self._loop_free_time = time.time()
                 return
             time.sleep(waiting.POLL_SECONDS)
-        self._record(Wait(_most_written(writes), "for clients to stop writing", start, has_failed=True))
+        self._record(Wait(_most_written(writes, start), "for clients to stop writing", start, has_failed=True))
         frequent = Counter(repr(_public(write)) for write in writes).most_common(_SHOWN_WRITES)
         lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
         raise WaitTimeout(
@@ -212,11 +212,18 @@ class RecordingClient(Client):
         return "\n".join([_section("requests", requests), _section("rejections", rejections), *hints])
 
 
-def _most_written(writes: Sequence[RequestEntry]) -> Subject:
-    """Return the object that most of the last writes went to."""
+def _most_written(writes: Sequence[RequestEntry], start: float) -> Subject:
+    """Return the object that most of the last writes since a time went to, or its list if the names are generated."""
     subjects = Counter(
-        Subject("", write.info.namespace, write.name, write.info.group, write.info.resource)
+        Subject(
+            "",
+            write.info.namespace,
+            "" if write.effects.generate_name else write.name,
+            write.info.group,
+            write.info.resource,
+        )
         for write in writes[-_SHOWN_REQUESTS:]
+        if write.time >= start
     )
     return max(subjects, key=subjects.__getitem__, default=Subject("", "", ""))
 

@@ -154,6 +154,23 @@ def test_only_the_generated_part_of_a_configuration_file_is_hidden() -> None:
     assert starred(known(CONFIGURATION), f"<{CONFIGURATION}>") == "<•\n>"
 
 
+@pytest.mark.parametrize(
+    "value",
+    [
+        "Basic ZGVwbG95Ok1vb25saWdodDIwMjQ=",
+        '{"auths": {"registry.example.com": {"auth": "ZGVwbG95Ok1vb25saWdodDIwMjQ="}}}',
+        "smtp://ops@example.com:Moonlight2024@mail:587",
+        "amqp://app:Moonlight2024@mq-0,amqp://app:other-word@mq-1",
+        "amqp://app:other-word@mq-0,amqp://app:Moonlight2024@mq-1",
+        "DB_PASSWORD_PROD=Moonlight2024\nPASSWORD_ENCRYPTION=scram-sha-256",
+        "# A password protects it.\nrequirepass Moonlight2024",
+        "machine git login deploy password Moonlight2024",
+    ],
+)
+def test_a_password_of_words_is_found_by_its_place(value: str) -> None:
+    assert starred(known(value), "deploy protects scram-sha-256 Moonlight2024") == "deploy protects scram-sha-256 •"
+
+
 def test_a_generated_name_of_an_object_stays_readable() -> None:
     values = known("host=tenant-x7k2q9f4z8.default.svc\ntoken=Zr8kQ2vXw9LpT4mN")
     values.add_name("tenant-x7k2q9f4z8")

@@ -122,6 +122,20 @@ def test_watch_of_one_object_is_a_wait_but_that_of_an_informer_is_not(trace: Sec
     assert found(trace) == [(1, 5)]
 
 
+@pytest.mark.parametrize(("changes", "expected"), [([4.99], []), ([3], [(1, 5)]), ([3, 4.99], [(1, 5)])])
+def test_watch_that_ends_with_its_first_change_is_left_out(trace: SectionBuilder, changes, expected) -> None:
+    for time in (0, *changes):
+        trace.write(time, {"spec": {"lines": time}})
+    trace.add("delivery", 5, ended=True, seconds=4)
+    assert found(trace) == expected
+
+
+def test_list_of_one_name_with_a_label_selector_is_no_read_of_that_object(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.request(1, "list", fieldSelector="metadata.name=a", labelSelector="app=other")
+    assert trace.summary()[1] == "the list of Kite default/a with app=other: the last read by suite"
+
+
 def test_leader_election_is_no_wait(trace: SectionBuilder) -> None:
     trace.poll(0, 20, 2, group="coordination.k8s.io", resource="leases")
     assert found(trace) == []

@@ -117,7 +117,7 @@ class Finder(Generic[T]):
         for match in _BYTE_LIST.finditer(data, max(_byte_lists().first(data, 0) - 3, 0)):  # Go prints bytes as numbers.
             numbers = list(_NUMBER.finditer(data, *match.span()))
             decoded = bytes(int(number[0], 16 if b"x" in number[0] else 10) % 256 for number in numbers)
-            for start, end, label in self._in_text(decoded):
+            for start, end, label, _ in self._in_text(decoded):
                 yield Copy(numbers[start].start(), numbers[end - 1].end(), label)
             if touches_ellipsis(data, *match.span()):  # The number next to it may be cut too.
                 for copy in self._remnants(b"...%s%s%s..." % (decoded[1:], b" " * _MAX_REMNANT_BYTES, decoded[:-1])):
@@ -161,13 +161,13 @@ class Finder(Generic[T]):
             before, start, end, after = bounds[index - 1 : index + 3]
             for text in _readings(data[max(before, start - _MAX_REMNANT_BYTES) : start]):
                 if found := _remnant(text, self._beginnings):
-                    yield Copy(start - found.end, start - found.start, found.label)
+                    yield Copy(start - found.end, start - found.start, found.label, found.is_encoded)
             rest = data[end : min(after, end + _MAX_REMNANT_BYTES)]
             # The cut can be inside an escape.
             skips = range(end_of(_ESCAPE_END, rest, 0) + 1)
             for text in {text for skip in skips for text in _readings(b" " * skip + rest[skip:])}:
                 if found := _remnant(text[::-1], self._ends):
-                    yield Copy(end + found.start, end + found.end, found.label)
+                    yield Copy(end + found.start, end + found.end, found.label, found.is_encoded)
 
 
 def _probe(runs: bytes) -> bytes:
@@ -196,5 +196,7 @@ def _remnant(text: bytes, beginnings: Sequence[tuple[bytes, Needle[T]]]) -> Copy
             continue
         index = bisect_left(beginnings, runs, key=lambda pair: pair[0])
         if index < len(beginnings) and beginnings[index][0].startswith(runs):
-            return Copy(len(text) - len(text.rstrip(PUNCTUATION)), len(text) - start, beginnings[index][1].label)
+            needle = beginnings[index][1]
+            punctuation = len(text) - len(text.rstrip(PUNCTUATION))
+            return Copy(punctuation, len(text) - start, needle.label, needle.alignment is not None)
     return None

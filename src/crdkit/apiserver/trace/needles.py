@@ -48,6 +48,8 @@ class Copy(NamedTuple, Generic[T]):
     start: int
     end: int
     label: T | None = None
+    is_encoded: bool = False
+    """Whether the copy is in base64."""
 
 
 def runs_of(data: bytes) -> bytes:
@@ -190,4 +192,4 @@ class Text:
             # Its short runs are in many escapes too, so the comparison cannot tell where the copy ends.
             before = _REVERSED_DEBRIS.match(self._reversed, len(data) - start, len(data) - self.covered + 1)
             start, end = min(len(data) - before.end(), start) if before else start, end_of(_DEBRIS, data, end)
-        return Copy(start, end, needle.label)
+        return Copy(start, end, needle.label, needle.alignment is not None)

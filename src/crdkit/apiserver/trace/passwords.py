@@ -5,9 +5,11 @@ A part of the text is a password if its place says so, or if it looks generated.
 
 from __future__ import annotations
 
+import base64
 import html
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from itertools import islice
 from typing import Final
 from urllib.parse import unquote
@@ -30,8 +32,13 @@ _AFTER_KEY: Final = re.compile(rf"""{_KEY}["']?[ \t]*+[=:>][ \t]*+(?=([^\r\n]{{1
 _UNQUOTED_END: Final = re.compile(r"[\s;&,]|</")
 _AFTER_STRING: Final = re.compile(r"\s*+(?:$|[,;}\]#]\s*+(?:$|[\"'},\]]|\w++[=:]))|\s++\w")
 """Matches what follows a quoted value. Otherwise the quotes are a part of the password."""
-_IN_URL: Final = re.compile(r"""(?:://|(?<![^\s"'=]))[\w.%-]{0,100}+:(?!//)(\S{1,1000})@""")
+_IN_URL: Final = re.compile(r"""(?:://[\w.%@+-]{0,100}+|(?<![^\s"'=])[\w.%-]{0,100}+):(?!//)(?=(\S{1,1000})@)""")
 """Matches the password in ``postgres://app:PASSWORD@db``, and in ``app:PASSWORD@tcp(db)``."""
+_NEAR_KEY: Final = re.compile(r"""(?i:pass(?:word|wd)?)\w{0,20}+["']?[ \t=:]++["']?(?=([^\s"'/.-]{1,200}+)(?![/.-]))""")
+"""Matches a word that may be a password, as in ``requirepass WORD`` and ``DB_PASSWORD_PROD=WORD``, or be prose."""
+_BASE64: Final = re.compile(r"[A-Za-z0-9+/]{12,}+=*+")
+_CREDENTIALS: Final = re.compile(r"[^\s:\"]*+:(?!//)\S")
+"""Matches the beginning of ``user:password``, as Basic authentication and Docker encode it."""
 _STRING: Final = re.compile(_QUOTED)
 _LINE_VALUE: Final = re.compile(r"^(?:[\w .\t-]{0,100}+[=:][ \t]*+)?(\S++)[ \t\r]*+$", re.MULTILINE)
 _WORD: Final = re.compile(r"""[A-Za-z0-9+/]{60,}+=*+|[^\s"'=:,;&@/?<>(){}\[\]\\]{8,}+""")
@@ -64,7 +71,10 @@ def looks_generated(text: str) -> bool:
 def passwords_in(text: str) -> list[str]:
     """Return the parts of a text that may be passwords, beginning with those whose place says so."""
     texts = list(_with_strings(_CERTIFICATE.sub("", text), _MAX_DEPTH))
-    placed = (password for part in texts for password in _by_place(part))
+    decoded = list(_decoded_words(texts[0]))
+    texts += (part for inner in decoded for part in _with_strings(inner, _MAX_DEPTH))
+    placed = [password for part in texts for password in _by_place(part)]
+    placed += (inner.partition(":")[2] for inner in decoded if _CREDENTIALS.match(inner))
     words = (word for part in texts for pattern in (_LINE_VALUE, _WORD) for word in pattern.findall(part))
     return list(dict.fromkeys([*placed, *filter(looks_generated, dict.fromkeys(map(_unquoted, words)))]))
 
@@ -76,9 +86,22 @@ def _with_strings(text: str, depth: int) -> Iterator[str]:
         yield from _with_strings(_unquoted(string), depth - 1)
 
 
+def _decoded_words(text: str) -> Iterator[str]:
+    """Yield the content of each word that is some other text in base64."""
+    for word in islice(dict.fromkeys(_BASE64.findall(text)), _MAX_KEYS):
+        with suppress(ValueError):  # Most words are not base64, or have no UTF-8 in them.
+            if "".join((content := base64.b64decode(word).decode()).split()).isprintable():
+                yield content
+
+
 def _by_place(text: str) -> Iterator[str]:
-    for password in _IN_URL.findall(text) if "@" in text else ():
-        yield from (password, unquote(password))
+    for match in islice(_IN_URL.finditer(text), _MAX_KEYS) if "@" in text else ():
+        # The password can have an @, and so can the rest of the text.
+        for password in (match[1], match[1].partition("@")[0]):
+            yield from (password, unquote(password))
+    for match in islice(_NEAR_KEY.finditer(text), _MAX_KEYS):
+        if any(map(str.isdigit, match[1])) and any(map(str.isalpha, match[1])):
+            yield match[1]
     for rest in (match[1] for match in islice(_AFTER_KEY.finditer(text), _MAX_KEYS)):
         if quoted := _STRING.match(rest):
             yield _unquoted(quoted[0])

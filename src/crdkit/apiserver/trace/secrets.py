@@ -156,18 +156,26 @@ def _signs() -> Alternatives:
     return Alternatives([*SIGNS, *_SIGNS])
 
 
+class _Style(NamedTuple):
+    """How placeholders are written."""
+
+    has_digests: bool = True
+    """Otherwise each is ``(hidden)``, so that a report is the same in each run."""
+    marks_base64: bool = False
+    """Whether an encoded copy is ``base64(hidden 3fa2b1c0)``. A failed comparison with its value then makes sense."""
+
+
 class Redactor:
     """Hides some values, and whatever has the form of a token or a private key. It is thread-safe.
 
     Each is replaced by a placeholder such as ``(hidden 3fa2b1c0)``, which in one process is the same for equal values.
-    Without ``has_digests`` it is ``(hidden)``, so that a report is the same in each run.
     """
 
-    def __init__(self, groups: Sequence[_Group], *, has_digests: bool = True) -> None:
+    def __init__(self, groups: Sequence[_Group], style: _Style) -> None:
         self._groups = groups
-        self._has_digests = has_digests
+        self._style = style
         # The same strings are in each version of an object. The cache has no reference to self, and is freed with it.
-        self._cached = lru_cache(maxsize=4096)(partial(_hidden, groups, has_digests))
+        self._cached = lru_cache(maxsize=4096)(partial(_hidden, groups, style))
 
     def find(self, data: bytes, position: int = 0) -> int:
         """Return the next place in some JSON or text that may have to be hidden, or its length if there is none."""
@@ -178,7 +186,7 @@ class Redactor:
         if len(text) < MIN_LENGTH // 3:  # A character has up to three bytes.
             return text
         if keeps_lines or len(text) > _MAX_CACHED_LENGTH:
-            return _hidden(self._groups, self._has_digests, text, keeps_lines=keeps_lines)
+            return _hidden(self._groups, self._style, text, keeps_lines=keeps_lines)
         return self._cached(text)
 
     def is_in(self, text: str) -> bool:
@@ -206,38 +214,39 @@ class Redactor:
             if not PLACEHOLDER.fullmatch(value or ""):
                 decoded = _decoded(value or "").strip()
                 copies |= {value, decoded.decode(errors="replace")}
-                data[name] = _placeholder(decoded, self._has_digests)
+                data[name] = _placeholder(decoded, self._style.has_digests)
         annotations = mapping_at(obj, "metadata", "annotations")
         for name, text in annotations.items():
             is_plain = len(text) <= _MAX_PLAIN_ANNOTATION and not any(copy and copy in text for copy in copies)
             if not PLACEHOLDER.fullmatch(text) and (not is_plain or looks_generated(text)):
-                annotations[name] = _placeholder(text.encode(errors="replace"), self._has_digests)
+                annotations[name] = _placeholder(text.encode(errors="replace"), self._style.has_digests)
 
 
 def _placeholder(value: bytes, has_digest: bool) -> str:
     return f"(hidden {hashlib.blake2b(value, key=_KEY, digest_size=4).hexdigest()})" if has_digest else "(hidden)"
 
 
-def _hidden(groups: Sequence[_Group], has_digests: bool, text: str, *, keeps_lines: bool = False) -> str:
+def _hidden(groups: Sequence[_Group], style: _Style, text: str, *, keeps_lines: bool = False) -> str:
     """Return a text with one placeholder for each series of copies that overlap or touch."""
     data = text.encode(errors="replace")
-    found = [(start, end, data[start:end]) for start, end in _credentials(data)]
-    for start, end, label in (copy for group in groups for copy in group.copies(data)):
-        found.append((start, end, label.data if label else data[start:end]))
+    found = [(start, end, data[start:end], False) for start, end in _credentials(data)]
+    for start, end, label, is_encoded in (copy for group in groups for copy in group.copies(data)):
+        found.append((start, end, label.data if label else data[start:end], is_encoded))
     if not found:
         return text
-    spans: list[tuple[int, int, bytes]] = []
-    for start, end, value in sorted(found, key=lambda span: (span[0], -span[1])):
+    spans: list[tuple[int, int, bytes, bool]] = []
+    for start, end, value, is_encoded in sorted(found, key=lambda span: (span[0], -span[1])):
         if spans and start <= spans[-1][1]:
-            spans[-1] = spans[-1][0], max(spans[-1][1], end), spans[-1][2]
+            spans[-1] = spans[-1][0], max(spans[-1][1], end), *spans[-1][2:]
         else:
-            spans.append((start, end, value))
+            spans.append((start, end, value, is_encoded))
     pieces = []
     copied = 0
-    placeholder = cache(partial(_placeholder, has_digest=has_digests))
-    for start, end, value in spans:
+    placeholder = cache(partial(_placeholder, has_digest=style.has_digests))
+    for start, end, value, is_encoded in spans:
+        mark = "base64" if is_encoded and style.marks_base64 else ""
         line_breaks = "\n" * data.count(b"\n", start, end) if keeps_lines else ""
-        pieces += [data[copied:start].decode(errors="replace"), placeholder(value), line_breaks]
+        pieces += [data[copied:start].decode(errors="replace"), mark, placeholder(value), line_breaks]
         copied = end
     return "".join([*pieces, data[copied:].decode(errors="replace")])
 
@@ -299,7 +308,7 @@ class SecretValues:
                     values = [*groups.pop().values, *values]
                 self._groups = [*groups, _Group(values, self._names)] if values else groups
                 self._ungrouped = []
-                self._redactor = Redactor(self._groups, has_digests=self._has_digests)
+                self._redactor = Redactor(self._groups, _Style(self._has_digests))
             return self._groups, self._redactor
 
     def redactor(self) -> Redactor:
@@ -378,10 +387,10 @@ def published() -> list[SecretValues]:
         return list(_of_servers)
 
 
-def redactor_for_process(*, has_digests: bool = True) -> Redactor:
+def redactor_for_process(*, has_digests: bool = True, marks_base64: bool = False) -> Redactor:
     """Return a redactor for all that is `published`, for text that may come from any server."""
     groups = [group for values in published() for group in values._groups_and_redactor()[0]]  # noqa: SLF001
-    return Redactor(groups, has_digests=has_digests)
+    return Redactor(groups, _Style(has_digests, marks_base64))
 
 
 def _values(secret: Json) -> Iterator[tuple[str, bytes]]:

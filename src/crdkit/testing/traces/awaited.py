@@ -107,6 +107,8 @@ def _headline(period: Period) -> str:
     subject = str(name) if target.name or not name.kind else f"the list of {name}"
     if isinstance(target, Request) and not target.name:
         subject += _selectors(target)
+    elif isinstance(target, Request) and target.label_selector:  # The list need not have had the object.
+        subject = f"the list of {name} with {target.label_selector}"
     prefix = f"{clock(period.start)} {subject}:" if subject else clock(period.start)
     if not period.is_wait:
         text = f"{prefix} the last read by {'a wait method' if isinstance(target, Wait) else program_of(target)}"

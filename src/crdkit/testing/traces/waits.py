@@ -100,6 +100,7 @@ class Clients:
         """Yield the wait methods that have failed, the watches of one object, and the polls that got no result."""
         section = self._index.section
         watches = [line for line in section.deliveries if line.ended and line.name and line.seconds >= _MIN_SECONDS]
+        watches = [watch for watch in watches if not self._ends_with_first_change(watch)]
         lines: list[Wait | Delivery] = [wait for wait in section.waits if wait.failed]
         lines += (line for line in watches if _may_be_of_test(line) and _client_of(line) not in self._controllers)
         yield from (Period(self._index, line, line.time - line.seconds, line.time) for line in lines)
@@ -122,6 +123,11 @@ class Clients:
             # A controller looks for objects before it creates them, and a fact has each 404.
             if not (isinstance(read, Request) and read.code >= 400 and _client_of(read) in self._controllers)
         ]
+
+    def _ends_with_first_change(self, watch: Delivery) -> bool:
+        """Return whether a watch was closed as soon as its object had changed, as when a wait succeeds."""
+        changes = _between(self._index.histories.get(watch.object_id, []), watch.time - watch.seconds, watch.time)
+        return bool(changes) and watch.time - changes[0].time < _MIN_SECONDS / 4
 
     def _without_starts_of_watches(self, reads: Sequence[Request]) -> Sequence[Request]:
         """Return some reads of one target, without the last one before each watch of it. That is its first state."""
