@@ -44,7 +44,12 @@ def test_summary_has_only_its_own_period(server: Server, http: httpx2.Client, zo
     assert "earlier" not in text
     assert "leftover" not in text
     *_, path, _, title = shlex.split(text.splitlines()[-1])
-    assert section_of_test(reading.read(Path(path)), title).title == "a test"
+    assert section_of_test(reading.read(Path(path)), title).title.startswith("a test")
+
+
+def test_tests_with_one_title_get_their_own_commands(http: httpx2.Client) -> None:
+    texts = [http.get(f"/crdkit/summary?since={time.time()}&test=same").text for _ in range(2)]
+    assert [shlex.split(text.splitlines()[-1])[-1] for text in texts] == ["same", "same (2)"]
 
 
 @pytest.mark.parametrize("is_used", [False, True])

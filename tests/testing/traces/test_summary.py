@@ -587,6 +587,34 @@ def test_object_that_changes_once_a_second_is_not_idle(server: Server, http: htt
     assert re.match(r"Kite default/a: the test waited .* for clients to stop writing", printed(server)[1])
 
 
+def test_loop_that_generates_names_is_described_by_its_list(server: Server, http: httpx2.Client) -> None:
+    def create() -> None:
+        while not is_over.wait(0.1):
+            http.post(KITES, json=kite() | {"metadata": {"generateName": "loop-"}})
+
+    http.post(KITES, json=kite())
+    is_over = threading.Event()
+    operator = threading.Thread(target=create)
+    operator.start()
+    try:
+        with pytest.raises(WaitTimeout):
+            server.wait_until_idle(timeout=0.3)
+    finally:
+        is_over.set()
+        operator.join()
+    assert printed(server)[1].startswith("the list of Kite in default: the test waited")
+    assert "default/loop-" in printed(server)[2]
+
+
+def test_cleanup_does_not_displace_what_was_not_simulated() -> None:
+    with Server(controllers=False) as server:
+        _, owner, _ = server.apply([CRD, KITE, deployment()])
+        server.apply(config_map("a", ownerReferences=reference(owner)))
+        server.delete("Kite", "a")
+        (line,) = (line for line in printed(server) if line.startswith("Not simulated (1 of 2)"))
+        assert "without --simulate" in line
+
+
 def test_loop_over_the_methods_of_the_server_is_a_wait(server: Server) -> None:
     for _ in range(10):
         server.list("Kite", labels="app=web")

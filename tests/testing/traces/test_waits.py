@@ -193,6 +193,15 @@ def test_controller_that_watches_its_configuration_does_not_wait(trace: SectionB
     assert found(trace) == []
 
 
+@pytest.mark.parametrize(("has_stopped", "expected"), [(False, [(1, 7)]), (True, [])])
+def test_watch_that_a_failed_test_closes_beside_its_operator_is_a_wait(has_stopped: bool, expected: list) -> None:
+    trace = SectionBuilder(failed=True)
+    trace.request(0, "watch", name="")
+    trace.add("delivery", 7, ended=True, seconds=6, user="admin", client="suite")
+    trace.add("delivery", 7.1, ended=has_stopped, seconds=7, user="admin", client="suite", name="")
+    assert found(trace) == expected
+
+
 def test_without_a_wait_the_object_that_was_read_last_is_shown(trace: SectionBuilder) -> None:
     trace.write(0, {"spec": {"lines": 1}})
     trace.request(1, "get", name="earlier")

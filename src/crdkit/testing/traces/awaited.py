@@ -79,7 +79,7 @@ def describe(period: Period, *, is_first: bool) -> Awaited:
         details += _about_missing_object(period)
     elif period.is_wait and (target.name or states):
         details += _about_silence(period, object_ids)
-    if not target.name and selection.is_known:
+    if not target.name and selection.is_known and (not isinstance(target, Wait) or target.verb):
         details += _about_near_matches(period, selection, is_empty=not states)
     if period.next_change:
         subject = "afterwards" if is_single else f"afterwards, {object_name(period.next_change)}"

@@ -19,7 +19,7 @@ _ASSUMED: Final = (Category.UNUSED_RULE, Category.ASSUMED_SUCCESS, Category.ASSU
 _SENTENCE_END: Final = re.compile(r"(?<=\.) (?=[A-Z])")
 _WORKLOADS: Final = ("pods", "deployments", "replicasets", "statefulsets", "daemonsets", "jobs", "cronjobs")
 _NO_SIMULATION: Final = "no controller or kubelet writes its status without --simulate (in pytest, crdkit_simulate)"
-_NO_COLLECTOR: Final = "the owner was deleted, but no garbage collector runs without --controllers"
+NO_COLLECTOR: Final = "the owner was deleted, but no garbage collector runs without --controllers"
 _NO_NAMESPACE_CONTROLLER: Final = "a deleted Namespace keeps its objects and stays Terminating, without --controllers"
 
 
@@ -69,6 +69,6 @@ def _consequences(history: Sequence[ChangeLine], index: Index) -> Iterator[str]:
     if last.object_json.has(b'"ownerReferences"'):
         owners = [string_at(owner, "uid") for owner in items_at(last.object, "metadata", "ownerReferences")]
         if owners and index.deleted_uids.issuperset(owners):
-            yield _NO_COLLECTOR
+            yield NO_COLLECTOR
     if last.kind == "Namespace" and string_at(last.object, "metadata", "deletionTimestamp"):
         yield _NO_NAMESPACE_CONTROLLER

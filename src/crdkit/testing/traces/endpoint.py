@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import time
+from collections import Counter
 from collections.abc import Iterable
 from datetime import datetime
 from typing import TYPE_CHECKING, Final
@@ -34,6 +35,7 @@ class SummaryHandler(ControlHandler):
         self._server = server
         self._settings = settings
         self._started = time.time()
+        self._titles: Counter[str] = Counter()
 
     @override
     async def route(self, method: str, path: str, parameters: JsonObject) -> HttpResponse | None:
@@ -46,6 +48,9 @@ class SummaryHandler(ControlHandler):
         check_types(parameters, {"since": (str,), "test": (str,), "namespace": (str,)})
         since = _parse_time(parameters.get("since", ""))
         title = parameters.get("test") or f"since {parameters['since']}"
+        self._titles[title] += 1
+        if self._titles[title] > 1:  # The command for an earlier test with this title must not open this one.
+            title += f" ({self._titles[title]})"
         scope = Scope(since, parameters.get("namespace", ""))
         section = live.LiveSection(self._server, self._settings, self._simulation, title, scope=scope)
         capture = await section.capture(has_failed=True)

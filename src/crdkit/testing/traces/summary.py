@@ -15,7 +15,7 @@ from crdkit.apiserver.trace.entries import Category
 from crdkit.apiserver.trace.lines import Note, Request
 from crdkit.checkers.public import escaping
 from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
-from crdkit.testing.traces.controllers import NOT_SIMULATED
+from crdkit.testing.traces.controllers import NO_COLLECTOR, NOT_SIMULATED
 from crdkit.testing.traces.facts import (
     LINE_LENGTH,
     SERVICE_ACCOUNT,
@@ -180,14 +180,14 @@ def _ranked(findings: Sequence[Finding], periods: Sequence[Period], names: set[N
         groups.append((_rank(first, periods, names), [first, *(other for other in group if other is not first)]))
     groups.sort(key=lambda pair: (pair[0], -pair[1][0].line.time))
     concerned = names | {finding.subject for finding in findings if finding.sort in ("finalizer", "pod")}
-    assumed = []
+    assumed: list[Sequence[Finding]] = []
     placed = []
     # Each client and each sort of finding takes its turn, so that the errors which a suite provokes push out no other.
     turns: Counter[tuple[bool, int, str, str]] = Counter()
     for rank, group in groups:
         first = group[0]
         if first.sort == NOT_SIMULATED and (first.is_routine or first.subject not in concerned):
-            assumed.append(Fact(first.describe(group), first.line))
+            assumed.append(group)
             continue
         queue = rank.is_routine, rank.distance, first.sort, program_of(first.line)
         placed.append((rank, turns[queue], group))
@@ -195,7 +195,9 @@ def _ranked(findings: Sequence[Finding], periods: Sequence[Period], names: set[N
     placed.sort(key=lambda item: (item[0].is_routine, item[0].distance, item[1]))
     shown = _number_shown([rank for rank, _, _ in placed], has_waits=bool(periods))
     yield Topic(_FACTS, [_fact(group) for _, _, group in placed], shown)
-    yield Topic(_NOT_SIMULATED, assumed, 1)
+    # A test's cleanup leaves dependents behind. That explains no wait for another object.
+    assumed.sort(key=lambda group: group[0].cause == NO_COLLECTOR)
+    yield Topic(_NOT_SIMULATED, [Fact(group[0].describe(group), group[0].line) for group in assumed], 1)
 
 
 def _number_shown(ranks: Sequence[_Rank], *, has_waits: bool) -> int:

@@ -102,7 +102,7 @@ class Clients:
         watches = [line for line in section.deliveries if line.ended and line.name and line.seconds >= _MIN_SECONDS]
         watches = [watch for watch in watches if not self._ends_with_first_change(watch)]
         lines: list[Wait | Delivery] = [wait for wait in section.waits if wait.failed]
-        lines += (line for line in watches if _may_be_of_test(line) and _client_of(line) not in self._controllers)
+        lines += (line for line in watches if _may_be_of_test(line) and not self._is_of_controller(line))
         yield from (Period(self._index, line, line.time - line.seconds, line.time) for line in lines)
         for reads in self._series:
             for run in filter(_is_long, _runs(reads)):
@@ -123,6 +123,18 @@ class Clients:
             # A controller looks for objects before it creates them, and a fact has each 404.
             if not (isinstance(read, Request) and read.code >= 400 and _client_of(read) in self._controllers)
         ]
+
+    def _is_of_controller(self, watch: Delivery) -> bool:
+        """Return whether a watch of one object may be a controller's, such as that of its configuration.
+
+        It is the test's if it was closed just before the test failed, while the controller went on watching.
+        """
+        section = self._index.section
+        if _client_of(watch) not in self._controllers:
+            return False
+        stops = (line for line in section.deliveries if line.ended and not line.name)
+        recent = section.end - _MIN_SECONDS
+        return not section.failed or watch.time < recent or any(line.time >= recent for line in stops)
 
     def _ends_with_first_change(self, watch: Delivery) -> bool:
         """Return whether a watch was closed as soon as its object had changed, as when a wait succeeds."""
