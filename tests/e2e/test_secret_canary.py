@@ -105,6 +105,31 @@ def test_own_server():
         server.apply(secret())
         server.patch("Namespace", "default", {"metadata": {"labels": {"a": copies()}}})
 """
+OUTLIVING = """
+import gc, json, os, pytest
+from crdkit.testing import Server
+
+def write(server):
+    secret = json.loads(os.environ["SECRET"])
+    server.apply(secret)
+    return secret["stringData"]["password"]
+
+def test_after_the_server_was_freed():
+    with Server() as server:
+        value = write(server)
+    del server
+    gc.collect()
+    assert not value
+
+@pytest.fixture(scope="module")
+def value(apiserver_session):
+    return write(apiserver_session)
+
+@pytest.mark.parametrize("attempt", [1, 2])
+def test_after_a_reset(value, apiserver, attempt, record_property):
+    record_property("value", value)
+    assert not value
+"""
 OPERATOR = """
 import os, sys
 from forms import forms
@@ -151,9 +176,11 @@ def test_pytest(option: str) -> None:
     [
         ("'.' * 50 + value + '!' == '.' * 50 + value + '?'", r"- \(hidden \w+\)\?\n"),
         ("'!' + value + '.' * 50 == '?' + value + '.' * 50", r"- \?\(hidden \w+\)\n"),
+        ("'ERROR' not in '.' * 50 + value + ' ERROR'", r"  \(hidden \w+\) ERROR\n"),
+        ("(' ' * 70 + value).encode() == b''", r"\+ \(b' +\(hidden \w+\)'\)\n"),
         ("stored['data']['password'] == value", r"assert 'base64(\(hidden \w+\))' == '\1'"),
     ],
-    ids=["end", "beginning", "encoded"],
+    ids=["end", "beginning", "contained", "wrapped bytes", "encoded"],
 )
 def test_a_failed_comparison_of_strings(comparison: str, expected: str) -> None:
     Path("test_a.py").write_text(
@@ -161,9 +188,23 @@ def test_a_failed_comparison_of_strings(comparison: str, expected: str) -> None:
         " stored, = apiserver.apply(json.loads(os.environ['SECRET']) | {'stringData': {'password': value}})\n"
         f" assert {comparison}"
     )
-    output = run_pytest(Path.cwd()).stdout
+    output = run_pytest(Path.cwd(), *(["-vvv"] if "encode" in comparison else [])).stdout
     assert re.search(expected, output), output
     assert not re.search("Zq7v|4Rt8", output)
+
+
+def test_values_that_outlive_their_secret() -> None:
+    Path("test_a.py").write_text(OUTLIVING)
+    output = run_pytest(Path.cwd(), "--junit-xml=../out/junit.xml", "--override-ini=junit_family=xunit1").stdout
+    assert "3 failed" in output
+    assert_hidden(output)
+
+
+def test_the_name_of_a_secret_stays_readable_if_another_refers_to_it(apiserver) -> None:
+    referrer = SECRET | {"stringData": {"values.yaml": "existingSecret: orders-login"}}
+    apiserver.apply([referrer, SECRET | {"metadata": {"name": "orders-login"}}])
+    apiserver.get("Secret", "orders-login")
+    assert "Secret default/orders-login: the last read" in apiserver.summary()
 
 
 def test_the_command_for_a_test_whose_parameter_is_a_secret(tmp_path: Path) -> None:

@@ -291,7 +291,7 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Add what the server saw to the report of a failed test, and the caveats about a pass to that of another."""
     report = yield
-    if (report.longrepr or report.sections) and _may_have_server():
+    if (report.longrepr or report.sections or report.user_properties) and _may_have_server():
         from crdkit.testing import plugin_output
 
         plugin_output.finish(report)
@@ -324,6 +324,25 @@ def pytest_runtest_logreport_of_subtest(report: pytest.TestReport) -> None:
         from crdkit.testing import plugin_output
 
         plugin_output.finish_sections(report)
+
+
+@pytest.hookimpl(wrapper=True, specname="pytest_fixture_setup")
+def pytest_fixture_setup_for_output(request: pytest.FixtureRequest) -> Generator[None, object, object]:
+    """Let `plugin_output` know when a fixture is set up that outlasts its test."""
+    if request.scope == "function" or not _may_have_server():
+        return (yield)
+    from crdkit.testing import plugin_output
+
+    with plugin_output.wider_fixture():
+        return (yield)
+
+
+def pytest_runtest_logstart() -> None:
+    """Let `plugin_output` know that a test begins."""
+    if _may_have_server():
+        from crdkit.testing import plugin_output
+
+        plugin_output.begin_test()
 
 
 @pytest.hookimpl(tryfirst=True)

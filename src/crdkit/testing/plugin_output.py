@@ -5,10 +5,12 @@ from __future__ import annotations
 import dataclasses
 import re
 import warnings
+from contextlib import AbstractContextManager
 from typing import Final
 
 import pytest
 
+from crdkit.apiserver.trace import secrets
 from crdkit.apiserver.trace.secrets import Redactor, redactor_for_process
 from crdkit.testing.traces.summary import TITLE
 
@@ -16,10 +18,24 @@ _PLACES: Final = ("path", "style")
 """The fields of pytest's representation of an error that an editor or pytest itself reads."""
 _ERROR_MARK: Final = re.compile(r"^E(?= {3}|$)", re.MULTILINE)
 """Matches what pytest puts before each line of an error, and so between the lines of a value."""
-_CUT_DIFFERENCE: Final = re.compile(r"Skipping \d++ identical (?:leading|trailing) characters")
-_LINE_CONTENT: Final = re.compile(r"[A-Za-z0-9][^\n]*+")
-_CUT: Final = "…\1"
-"""Stands at both ends of each line of such a difference while it is searched."""
+_MARK: Final = "\ufdd0"
+"""A noncharacter that stands for that ``E`` during the search."""
+_INDENT: Final = re.compile(f"{_MARK}? *+")
+_CUT_START: Final = re.compile(r"Skipping \d++ identical leading characters|is contained here:$")
+_CUT_END: Final = re.compile(r"Skipping \d++ identical trailing characters|is contained here:$")
+_CUT: Final = "…\ufdd1"
+"""Stands where pytest has cut a string, during the search."""
+_WRAP_OF_BYTES: Final = re.compile(f"""['"]\n[{_MARK} +-]*+b['"]""")
+
+
+def begin_test() -> None:
+    """Stop hiding the values of the servers that earlier tests have started and stopped."""
+    secrets.forget_stopped_servers()
+
+
+def wider_fixture() -> AbstractContextManager[None]:
+    """Go on hiding the values that a fixture writes in this block, since later tests can get them from it."""
+    return secrets.pinned()
 
 
 def printable(text: str) -> str:
@@ -40,6 +56,7 @@ def finish(report: pytest.TestReport) -> None:
         report.longrepr = _hidden(report.longrepr, redactor)  # type: ignore[assignment]
     if hasattr(report, "wasxfail"):
         report.wasxfail = redactor.text(report.wasxfail)
+    report.user_properties = [(name, _hidden_property(value, redactor)) for name, value in report.user_properties]
     finish_sections(report)
 
 
@@ -55,12 +72,32 @@ def finish_warning(warning: warnings.WarningMessage) -> None:
         warning.message = hidden
 
 
+def _hidden_property(value: object, redactor: Redactor) -> object:
+    return redactor.text(value) if isinstance(value, str) else value
+
+
 def _hidden_text(text: str, redactor: Redactor) -> str:
-    """Hide a part of a traceback. pytest cuts long strings without an ellipsis before it shows their difference."""
+    """Hide a part of a traceback, in which pytest may have wrapped bytes anywhere, or cut a string without a sign."""
+    if (joined := _WRAP_OF_BYTES.sub("", text)) != text and redactor.is_in(joined):
+        text = joined
     text = redactor.text(text)
-    if not _CUT_DIFFERENCE.search(text):
-        return text
-    return redactor.text(_LINE_CONTENT.sub(rf"{_CUT}\g<0>{_CUT}", text)).replace(_CUT, "")
+    lines = text.split("\n")
+    for number, column in _first_lines_of_difference(lines, _CUT_START, 1):
+        lines[number] = lines[number][:column] + _CUT + lines[number][column:]
+    for number, _ in _first_lines_of_difference(lines, _CUT_END, -1):
+        lines[number] += _CUT
+    marked = "\n".join(lines)
+    return text if marked == text else redactor.text(marked).replace(_CUT, "")
+
+
+def _first_lines_of_difference(lines: list[str], notice: re.Pattern[str], step: int) -> list[tuple[int, int]]:
+    """Return the number and first column of the first removed, added and common line after a notice, or the last."""
+    start = next((number for number, line in enumerate(lines) if notice.search(line)), None)
+    if start is None or not (indent := _INDENT.match(lines[start])):
+        return []
+    numbers = range(start + 1, len(lines))[::-step]
+    by_prefix = {lines[number][: indent.end() + 2]: number for number in numbers}
+    return [(by_prefix[key], len(key)) for sign in "-+ " if (key := f"{indent[0]}{sign} ") in by_prefix]
 
 
 def _hidden(value: object, redactor: Redactor) -> object:
@@ -82,4 +119,4 @@ def _hidden_lines(lines: list[str], redactor: Redactor) -> list[str]:
     """Hide the lines of one entry of a traceback together. With ``--tb=native``, they end with their line breaks."""
     if lines[0].endswith("\n"):
         return [_hidden_text("".join(lines), redactor)]
-    return _hidden_text(_ERROR_MARK.sub("\0", "\n".join(lines)), redactor).replace("\0", "E").split("\n")
+    return _hidden_text(_ERROR_MARK.sub(_MARK, "\n".join(lines)), redactor).replace(_MARK, "E").split("\n")

@@ -164,11 +164,17 @@ def test_only_the_generated_part_of_a_configuration_file_is_hidden() -> None:
         "amqp://app:other-word@mq-0,amqp://app:Moonlight2024@mq-1",
         "DB_PASSWORD_PROD=Moonlight2024\nPASSWORD_ENCRYPTION=scram-sha-256",
         "# A password protects it.\nrequirepass Moonlight2024",
+        "password: >-\n  Moonlight2024\nuser: deploy",
         "machine git login deploy password Moonlight2024",
     ],
 )
 def test_a_password_of_words_is_found_by_its_place(value: str) -> None:
     assert starred(known(value), "deploy protects scram-sha-256 Moonlight2024") == "deploy protects scram-sha-256 •"
+
+
+def test_a_directive_has_a_password_and_a_switch_has_none() -> None:
+    values = known("requirepass winter-garden\nrequire-token=enabled\n")
+    assert starred(values, "winter-garden is enabled") == "• is enabled"
 
 
 def test_a_generated_name_of_an_object_stays_readable() -> None:

@@ -46,6 +46,7 @@ _MAX_SHARERS: Final = 4
 """How many values with the same beginning or end are compared with a text that has it."""
 
 _PROBE: Final = re.compile(rb"(?: ?[^ ]){%d}" % PROBE_LETTERS)
+_HEADS: Final = re.compile(rb"(?=(.{%d}))" % _MIN_REMNANT_LETTERS)
 _SHORT_ESCAPE: Final = re.compile(rb"\\(?:x[0-9a-f]{0,2}|u[0-9a-f]{0,4}|[nrt])|%[0-9A-F]{0,2}")
 _ESCAPE_END: Final = re.compile(rb"[nrtux]?[0-9a-fA-F]{0,4}")
 _BYTE_LIST: Final = re.compile(rb"\b(?:0x[0-9a-f]{1,2}+|[0-9]{1,3}+)(?>,? (?:0x[0-9a-f]{1,2}+|[0-9]{1,3}+)\b){5,}+")
@@ -81,9 +82,8 @@ class Finder(Generic[T]):
                 else:
                     exact.add(patterns.exact(data))
         ordered = sorted(needles.values(), key=lambda needle: needle.runs)
-        self._beginnings = [(needle.runs[:_MAX_REMNANT_BYTES], needle) for needle in ordered]
-        ends = ((needle.runs[-_MAX_REMNANT_BYTES:][::-1], needle) for needle in ordered)
-        self._ends = sorted(ends, key=lambda pair: pair[0])
+        self._beginnings = _Beginnings((needle.runs[:_MAX_REMNANT_BYTES], needle) for needle in ordered)
+        self._ends = _Beginnings((needle.runs[-_MAX_REMNANT_BYTES:][::-1], needle) for needle in ordered)
         self._by_run: dict[bytes, list[tuple[Needle[T], int]]] = {}
         """The needle and the offset of each probe, under that of its runs which the fewest others have."""
         probes: Counter[bytes] = Counter()
@@ -160,13 +160,13 @@ class Finder(Generic[T]):
         for index in range(1, len(bounds) - 1, 2):
             before, start, end, after = bounds[index - 1 : index + 3]
             for text in _readings(data[max(before, start - _MAX_REMNANT_BYTES) : start]):
-                if found := _remnant(text, self._beginnings):
+                if found := self._beginnings.remnant(text):
                     yield Copy(start - found.end, start - found.start, found.label, found.is_encoded)
             rest = data[end : min(after, end + _MAX_REMNANT_BYTES)]
             # The cut can be inside an escape.
             skips = range(end_of(_ESCAPE_END, rest, 0) + 1)
             for text in {text for skip in skips for text in _readings(b" " * skip + rest[skip:])}:
-                if found := _remnant(text[::-1], self._ends):
+                if found := self._ends.remnant(text[::-1]):
                     yield Copy(end + found.start, end + found.end, found.label, found.is_encoded)
 
 
@@ -188,15 +188,24 @@ def _readings(text: bytes) -> set[bytes]:
     return {text, _SHORT_ESCAPE.sub(lambda match: b" " * len(match[0]), text)}
 
 
-def _remnant(text: bytes, beginnings: Sequence[tuple[bytes, Needle[T]]]) -> Copy[T] | None:
-    """Return the longest end of a text with which a needle begins. The positions count from the end of the text."""
-    for start in range(len(text) - _MIN_REMNANT_LETTERS + 1):
-        runs = runs_of(text[start:])
-        if not text[start : start + 1].isalnum() or count_letters(runs) < _MIN_REMNANT_LETTERS:
-            continue
-        index = bisect_left(beginnings, runs, key=lambda pair: pair[0])
-        if index < len(beginnings) and beginnings[index][0].startswith(runs):
-            needle = beginnings[index][1]
-            punctuation = len(text) - len(text.rstrip(PUNCTUATION))
-            return Copy(punctuation, len(text) - start, needle.label, needle.alignment is not None)
-    return None
+class _Beginnings(Generic[T]):
+    """The first runs of some needles, or their last runs in reverse."""
+
+    def __init__(self, pairs: Iterable[tuple[bytes, Needle[T]]]) -> None:
+        self._pairs = sorted(pairs, key=lambda pair: pair[0])
+        self._heads = {runs.replace(b" ", b"")[:_MIN_REMNANT_LETTERS] for runs, _ in self._pairs}
+
+    def remnant(self, text: bytes) -> Copy[T] | None:
+        """Return the longest end of a text with which a needle begins. The positions count from the end of the text."""
+        if self._heads.isdisjoint(_HEADS.findall(text.translate(None, PUNCTUATION))):
+            return None
+        for start in range(len(text) - _MIN_REMNANT_LETTERS + 1):
+            runs = runs_of(text[start:])
+            if not text[start : start + 1].isalnum() or count_letters(runs) < _MIN_REMNANT_LETTERS:
+                continue
+            index = bisect_left(self._pairs, runs, key=lambda pair: pair[0])
+            if index < len(self._pairs) and self._pairs[index][0].startswith(runs):
+                needle = self._pairs[index][1]
+                punctuation = len(text) - len(text.rstrip(PUNCTUATION))
+                return Copy(punctuation, len(text) - start, needle.label, needle.alignment is not None)
+        return None

@@ -28,14 +28,16 @@ _MAX_DEPTH: Final = 2
 _KEY: Final = r"(?i:pass(?:word|wd|phrase)?|pwd|secret|token|(?:api|access|private|secret)[-_.]?key)"
 _PASSWORD_KEY: Final = re.compile(rf"{_KEY}\Z")
 _QUOTED: Final = r"""(?<!\\)"(?>[^"\\\n]|\\.){0,5000}+"|'(?>[^'\n]|''){0,5000}+'"""
-_AFTER_KEY: Final = re.compile(rf"""{_KEY}["']?[ \t]*+[=:>][ \t]*+(?=([^\r\n]{{1,1000}}))""")
+_AFTER_KEY: Final = re.compile(rf"""{_KEY}["']?[ \t]*+[=:>][ \t]*+(?:[|>][-+]?\r?\n[ \t]*+)?(?=([^\r\n]{{1,1000}}))""")
+_DIRECTIVE: Final = re.compile(rf"^[ \t]{{0,20}}+[\w.-]{{0,40}}{_KEY}[ \t]++([^\s=:]\S*+)[ \t\r]*+$", re.MULTILINE)
+"""Matches a line of a key and a password without punctuation between them, as in ``requirepass WORD``."""
 _UNQUOTED_END: Final = re.compile(r"[\s;&,]|</")
 _AFTER_STRING: Final = re.compile(r"\s*+(?:$|[,;}\]#]\s*+(?:$|[\"'},\]]|\w++[=:]))|\s++\w")
 """Matches what follows a quoted value. Otherwise the quotes are a part of the password."""
 _IN_URL: Final = re.compile(r"""(?:://[\w.%@+-]{0,100}+|(?<![^\s"'=])[\w.%-]{0,100}+):(?!//)(?=(\S{1,1000})@)""")
 """Matches the password in ``postgres://app:PASSWORD@db``, and in ``app:PASSWORD@tcp(db)``."""
 _NEAR_KEY: Final = re.compile(r"""(?i:pass(?:word|wd)?)\w{0,20}+["']?[ \t=:]++["']?(?=([^\s"'/.-]{1,200}+)(?![/.-]))""")
-"""Matches a word that may be a password, as in ``requirepass WORD`` and ``DB_PASSWORD_PROD=WORD``, or be prose."""
+"""Matches a word that may be a password, as in ``password WORD`` and ``DB_PASSWORD_PROD=WORD``, or be prose."""
 _BASE64: Final = re.compile(r"[A-Za-z0-9+/]{12,}+=*+")
 _CREDENTIALS: Final = re.compile(r"[^\s:\"]*+:(?!//)\S")
 """Matches the beginning of ``user:password``, as Basic authentication and Docker encode it."""
@@ -99,6 +101,7 @@ def _by_place(text: str) -> Iterator[str]:
         # The password can have an @, and so can the rest of the text.
         for password in (match[1], match[1].partition("@")[0]):
             yield from (password, unquote(password))
+    yield from (_unquoted(match[1]) for match in islice(_DIRECTIVE.finditer(text), _MAX_KEYS))
     for match in islice(_NEAR_KEY.finditer(text), _MAX_KEYS):
         if any(map(str.isdigit, match[1])) and any(map(str.isalpha, match[1])):
             yield match[1]

@@ -13,8 +13,9 @@ import hashlib
 import os
 import re
 import threading
+from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import ExitStack, contextmanager, suppress
 from functools import cache, cached_property, lru_cache, partial
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -41,6 +42,8 @@ _VALUE_BYTES: Final = 6000
 """The cost of a value apart from its text, which is about its share of the patterns that find the values."""
 _COMMON_WORDS: Final = frozenset(b"secret secrets password username database default example localhost system".split())
 """What the Secrets of tests often hold. Hiding these words in every name and message would protect nothing."""
+_SWITCHES: Final = frozenset([b"enabled", b"disabled", b"required", b"optional"])
+"""What follows a key such as ``require-token`` in a configuration file, and is no password."""
 _WORD: Final = re.compile(r"[A-Za-z][a-z]{5,11}")
 """Matches a value that may be an ordinary word, such as a user's name."""
 _MAX_NAMES: Final = 10_000
@@ -141,7 +144,8 @@ def _parts(data: bytes) -> Iterator[_Value]:
     from crdkit.apiserver.trace.passwords import passwords_in
 
     found = (part.encode(errors="replace") for part in passwords_in(data.decode(errors="replace")))
-    return islice((_Value(_Sort.PART, part) for part in found if part != data and _may_be_secret(part)), _MAX_PARTS)
+    parts = (part for part in found if part != data and _may_be_secret(part) and part not in _SWITCHES)
+    return islice((_Value(_Sort.PART, part) for part in parts), _MAX_PARTS)
 
 
 def _may_be_secret(data: bytes) -> bool:
@@ -262,6 +266,9 @@ def _credentials(data: bytes) -> Iterator[tuple[int, int]]:
 
 _lock: Final = threading.RLock()
 _of_servers: Final[WeakSet[SecretValues]] = WeakSet()
+_of_stopped_servers: Final[deque[SecretValues]] = deque(maxlen=16)
+"""Keeps the values of the last servers alive, since a test that has stopped its server can still fail with one."""
+_is_pinning: Final = threading.Event()
 
 
 class SecretValues:
@@ -274,6 +281,7 @@ class SecretValues:
         self._names = _Names()
         self._values: dict[_Value, bool] = {}
         """The values, and whether each has been added since `mark`."""
+        self._pinned: set[_Value] = set()
         self._regroup()
 
     def publish(self) -> None:
@@ -281,10 +289,15 @@ class SecretValues:
         with _lock:
             _of_servers.add(self)
 
-    def mark(self) -> None:
-        """Let `forget_earlier` forget the values that are known now, unless they are added again."""
+    def outlive_server(self) -> None:
+        """Keep the values `published` after their server has stopped, until `forget_stopped_servers`."""
         with _lock:
-            self._values = dict.fromkeys(self._values, False)
+            _of_stopped_servers.append(self)
+
+    def mark(self) -> None:
+        """Let `forget_earlier` forget the values that are known now, unless they are added again or were `pinned`."""
+        with _lock:
+            self._values = {value: value in self._pinned for value in self._values}
 
     def forget_earlier(self) -> None:
         """Forget the values of Secrets that have not been added since `mark`."""
@@ -342,6 +355,8 @@ class SecretValues:
         with _lock:
             is_new = value not in self._values
             self._values[value] = True
+            if _is_pinning.is_set():
+                self._pinned.add(value)
             if not is_new:
                 return
             self._size += len(value.data) + _VALUE_BYTES
@@ -351,6 +366,7 @@ class SecretValues:
                 while self._size > MAX_BYTES * 3 // 4:
                     oldest = next(iter(self._values))
                     del self._values[oldest]
+                    self._pinned.discard(oldest)
                     self._size -= len(oldest.data) + _VALUE_BYTES
                 self._regroup()
 
@@ -385,6 +401,24 @@ def published() -> list[SecretValues]:
     """Return the values of each server in this process, and those that other processes have sent to it."""
     with _lock:
         return list(_of_servers)
+
+
+@contextmanager
+def pinned() -> Iterator[None]:
+    """Keep the values that any server gets in this block, also after a reset or after the server has stopped."""
+    with ExitStack() as stack:
+        if not _is_pinning.is_set():
+            _is_pinning.set()
+            stack.callback(_is_pinning.clear)
+        yield
+
+
+def forget_stopped_servers() -> None:
+    """Let the values of the servers that have stopped be freed, unless some were `pinned`."""
+    with _lock:
+        kept = [values for values in _of_stopped_servers if values._pinned]  # noqa: SLF001
+        _of_stopped_servers.clear()
+        _of_stopped_servers.extend(kept)
 
 
 def redactor_for_process(*, has_digests: bool = True, marks_base64: bool = False) -> Redactor:

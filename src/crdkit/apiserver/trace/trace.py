@@ -133,7 +133,7 @@ class Trace:
             return
         if event.value and event.key.startswith(SECRET.prefix):
             self.secrets.add_secret(json.decode(event.value))
-        elif event.previous is None:
+        if event.previous is None:
             self.secrets.add_name(event.key.rpartition("/")[2], is_host=event.key.startswith(_SERVICE.prefix))
         if not event.value and len(self._deleted) < _MAX_HASHES:
             self._deleted.add(hash(event.key))
