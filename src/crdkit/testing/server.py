@@ -148,7 +148,6 @@ class Server(RecordingClient):
             certificates.generate(directory / CERTIFICATES, ["localhost", LOOPBACK, "::1", SERVICE_ADDRESS])
             certificate = GeneratedCertificate(directory / CERTIFICATES, LOOPBACK)
             backend = self._start_backend(directory, certificate)
-            cleanup.callback(backend.trace.secrets.outlive_server)
             cleanup.callback(backend.stop)
             self._backend, self._cleanup = backend, cleanup.pop_all()
         self.url, self.token, self.kubeconfig = (

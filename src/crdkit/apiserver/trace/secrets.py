@@ -266,7 +266,7 @@ def _credentials(data: bytes) -> Iterator[tuple[int, int]]:
 
 _lock: Final = threading.RLock()
 _of_servers: Final[WeakSet[SecretValues]] = WeakSet()
-_of_stopped_servers: Final[deque[SecretValues]] = deque(maxlen=16)
+_of_last_servers: Final[deque[SecretValues]] = deque(maxlen=16)
 """Keeps the values of the last servers alive, since a test that has stopped its server can still fail with one."""
 _is_pinning: Final = threading.Event()
 
@@ -285,14 +285,10 @@ class SecretValues:
         self._regroup()
 
     def publish(self) -> None:
-        """Let `redactor_for_process` hide these values, for as long as this object exists."""
+        """Let `redactor_for_process` hide these values, while their server exists and until `forget_stopped_servers`."""
         with _lock:
             _of_servers.add(self)
-
-    def outlive_server(self) -> None:
-        """Keep the values `published` after their server has stopped, until `forget_stopped_servers`."""
-        with _lock:
-            _of_stopped_servers.append(self)
+            _of_last_servers.append(self)
 
     def mark(self) -> None:
         """Let `forget_earlier` forget the values that are known now, unless they are added again or were `pinned`."""
@@ -416,9 +412,9 @@ def pinned() -> Iterator[None]:
 def forget_stopped_servers() -> None:
     """Let the values of the servers that have stopped be freed, unless some were `pinned`."""
     with _lock:
-        kept = [values for values in _of_stopped_servers if values._pinned]  # noqa: SLF001
-        _of_stopped_servers.clear()
-        _of_stopped_servers.extend(kept)
+        kept = [values for values in _of_last_servers if values._pinned]  # noqa: SLF001
+        _of_last_servers.clear()
+        _of_last_servers.extend(kept)
 
 
 def redactor_for_process(*, has_digests: bool = True, marks_base64: bool = False) -> Redactor:
