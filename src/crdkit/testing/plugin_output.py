@@ -61,7 +61,7 @@ def finish(report: pytest.TestReport) -> None:
 
 
 def finish_sections(report: pytest.TestReport) -> None:
-    """Hide the secrets in the captured output of a report."""
+    """Hide the secrets in the captured output of a report. Its summary has none, and the command in it must work."""
     redactor = redactor_for_process()
     report.sections = [(title, redactor.text(text) if title != TITLE else text) for title, text in report.sections]
 

@@ -285,7 +285,7 @@ class SecretValues:
         self._regroup()
 
     def publish(self) -> None:
-        """Let `redactor_for_process` hide these values, while their server exists and until `forget_stopped_servers`."""
+        """Let `redactor_for_process` hide these values. They outlast their server until `forget_stopped_servers`."""
         with _lock:
             _of_servers.add(self)
             _of_last_servers.append(self)
