@@ -14,7 +14,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-MAX_BYTES: Final = 3_200_000
+MAX_BYTES: Final = 3_400_000
+"""A little more than the source needs, so that a large file is not released by accident."""
 REQUIRED: Final = ("src/crdkit/", "LICENSE", "NOTICE")
 
 
