@@ -115,7 +115,8 @@ def test_a_failed_handler_ends_the_exploration_before_its_retry() -> None:
     assert result.stdout.count("In a fresh install") == 1
     assert "KeyError in create (kopf_operator.py:14): 'KITE_WIND'" in result.stdout
     assert "kopf reports: Handler 'create' failed with an exception" in result.stderr
-    assert re.search(r"Waited for:\n.* Kite default/a: the test waited .* of step 1 ", result.stderr)
+    assert re.search(r"Waited for:\n.* Kite default/a: explore waited for the outcome of step 1 ", result.stderr)
+    assert "Read last" not in result.stderr
     assert re.search(r"\nTrace: crdkit ui .* --test Reference\n$", result.stderr)
 
 

@@ -114,7 +114,7 @@ def _headline(period: Period) -> str:
         text = f"{prefix} the last read by {'a wait method' if isinstance(target, Wait) else program_of(target)}"
         return f"{text}, which got {target.code}" if isinstance(target, Request) and target.code >= 400 else text
     if isinstance(target, Wait) and target.finding:
-        return f"{clock(period.start)} explore waited {target.message}, and found: {target.finding}"
+        return f"{prefix} explore waited {target.message}, and found: {target.finding}"
     if isinstance(target, Wait):
         return f"{prefix} the test waited {period.seconds:.1f}s {target.message}, and failed"
     if isinstance(target, Delivery):

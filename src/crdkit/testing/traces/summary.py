@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apiserver.trace.entries import Category
-from crdkit.apiserver.trace.lines import Note, Request
+from crdkit.apiserver.trace.lines import Note, Request, Wait
 from crdkit.checkers.public import escaping
 from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
 from crdkit.testing.traces.controllers import NO_COLLECTOR, NOT_SIMULATED
@@ -147,6 +147,8 @@ def _last_reads(clients: Sequence[waits.Clients], periods: Sequence[Period]) -> 
     reads = max((each.last_reads() for each in clients), key=lambda reads: [read.end for read in reads], default=[])
     if not periods:
         return reads
+    if any(isinstance(period.target, Wait) and period.target.finding for period in periods):
+        return []  # No test runs under explore, and its own reads only clean up.
     end = max(period.end for period in periods)
     awaited_ids = {period.target.object_id for period in periods}
     later = (read for read in reads[-1:] if read.end > end and read.target.object_id not in awaited_ids)
