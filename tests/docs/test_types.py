@@ -50,7 +50,9 @@ def annotated(source: str) -> str:
     tree = ast.parse(source)
     for node in ast.walk(tree):
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-            node.returns = node.returns or ast.Name("typing.Any")
+            # With Any, pyright takes an asynchronous generator for a coroutine.
+            yields = isinstance(node, ast.AsyncFunctionDef) and any(isinstance(n, ast.Yield) for n in ast.walk(node))
+            node.returns = node.returns or ast.Name("typing.AsyncGenerator[typing.Any]" if yields else "typing.Any")
             for parameter in ast.walk(node.args):
                 if isinstance(parameter, ast.arg) and not parameter.annotation:
                     is_fixture = parameter.arg in ("apiserver", "apiserver_session")

@@ -26,9 +26,11 @@ def test_resolves_names_like_kubectl(server: Server, name: str, api_version: str
     assert server._resolve(name).api_version == api_version
 
 
-def test_unknown_and_ambiguous_kinds_fail_at_once(server: Server) -> None:
+def test_unknown_and_ambiguous_kinds_are_named(server: Server) -> None:
     with pytest.raises(Rejected, match='resource type "Kit"'):
-        server.wait_for_deletion("Kit", "a")
+        server.list("Kit")
+    with pytest.raises(WaitTimeout, match=r'resource type "Kit"\. It is misspelled'):
+        server.wait_for_deletion("Kit", "a", timeout=0)
     server.apply(CRD.replace("example.com", "example.org"))
     with pytest.raises(Rejected, match=r"use one of kites.example.com, kites.example.org"):
         server.list("Kite")

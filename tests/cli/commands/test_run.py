@@ -22,7 +22,9 @@ pytestmark = [
 ]
 RUN = (sys.executable, "-m", "crdkit", "run")
 CONFIG_MAP = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {color: red}}"
-NO_FACTS = "crdkit run: what the API server saw\nThe trace has no .*\nTrace: .*\n"
+ONLY_THE_READ = (
+    "crdkit run: what the API server saw\nRead last:\n.* ConfigMap default/a: .*\n.* created .*\nTrace: .*\n"
+)
 CLIENT = """
 import json, os, ssl, base64, urllib.request
 config = json.load(open(os.environ["KUBECONFIG"]))
@@ -70,7 +72,7 @@ def test_only_hooks_for_installation_are_applied() -> None:
 def test_the_command_sees_the_manifests_and_decides_the_status() -> None:
     result = run("in.yaml", "--", sys.executable, "client.py")
     assert (result.returncode, result.stdout) == (7, "red None\n")
-    assert re.fullmatch(NO_FACTS, result.stderr)
+    assert re.fullmatch(ONLY_THE_READ, result.stderr)
     assert not any(Path("tmp").iterdir())
 
 
@@ -145,4 +147,4 @@ def test_webhook_configuration_is_applied_after_the_other_manifests() -> None:
     command = [*RUN, "hook.yaml", "in.yaml", "--", sys.executable, "client.py"]
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=TIMEOUT)
     assert (result.returncode, result.stdout.split()[0]) == (7, "red")
-    assert re.fullmatch(NO_FACTS, result.stderr)
+    assert re.fullmatch(ONLY_THE_READ, result.stderr)

@@ -127,7 +127,7 @@ def test_pods_that_are_meant_to_fail_are_marked(server: Server, journal: Journal
 def test_output_is_cut_into_lines_of_limited_length_and_number(journal: Journal) -> None:
     for data in (b"fir", b"st\n" + b"x" * 100_000, b"\n"):
         journal.add_output(data)
-    assert [line.text for line in journal.output] == ["first", "x" * 2000]
+    assert [line.text for line in journal.output] == ["first", "x" * 1999 + "…"]
     journal.add_output(b"\n" * 100_000)
     assert len(journal.output) == 20_000
 
