@@ -189,6 +189,22 @@ def test_trace_has_the_failed_assertion_and_the_log_without_secrets(tmp_path: Pa
     assert "xyzzy" not in (tmp_path / "trace.jsonl").read_text()
 
 
+@pytest.mark.parametrize("form", ["{prefix}{password}{host}", "{host}{password}{prefix}"])
+def test_trace_lacks_the_piece_of_a_password_that_pytest_has_cut(tmp_path: Path, form: str) -> None:
+    source = f"""
+def test_url(apiserver):
+    password, prefix = "Gx4Rk9Wm" + "2Qp7Zt5V", "/application_owner" * 3 + "/"
+    apiserver.apply({{"apiVersion": "v1", "kind": "Secret", "metadata": {{"name": "a"}}, "stringData": {{"a": password}}}})
+    actual, expected = (f"{form}" for host in ("@db@", "@pg@"))
+    assert actual == expected
+"""
+    run(tmp_path, source, "--crdkit-trace-file=trace.jsonl")
+    (section,) = reading.read(tmp_path / "trace.jsonl")
+    assert "characters in diff" in section.failure
+    assert "Gx4Rk" not in section.failure
+    assert "7Zt5V" not in section.failure
+
+
 def test_source_with_a_new_syntax_error_still_gets_a_summary(tmp_path: Path) -> None:
     source = "import pathlib\ndef test(apiserver):\n pathlib.Path(__file__).write_text('def (\\n' * 9); assert False"
     output = run(tmp_path, source)

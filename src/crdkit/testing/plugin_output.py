@@ -39,8 +39,8 @@ def wider_fixture() -> AbstractContextManager[None]:
 
 
 def printable(text: str) -> str:
-    """Return a message for pytest's output that no test's report has."""
-    return redactor_for_process().text(text)
+    """Return a message without secrets, for a place other than a report. It may have pytest's comparison of strings."""
+    return _hidden_text(text, redactor_for_process())
 
 
 def finish(report: pytest.TestReport) -> None:

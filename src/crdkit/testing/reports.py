@@ -15,6 +15,7 @@ import pytest
 from typing_extensions import override
 
 from crdkit.testing.backend import Backend
+from crdkit.testing.plugin_output import printable
 from crdkit.testing.traces import files, summary
 from crdkit.testing.traces.live import Failure, LiveSection, Pieces
 
@@ -114,4 +115,4 @@ def _failure(excinfo: pytest.ExceptionInfo[BaseException], test_file: Path) -> F
         statement = str(entry.statement.deindent())
     # The further lines of a WaitTimeout have the whole object, which the trace has anyway.
     message = excinfo.exconly().partition("\nLast state:")[0]
-    return Failure(place, statement, message)
+    return Failure(place, statement, printable(message))
