@@ -157,6 +157,15 @@ def test_missing_object_is_shown_with_similar_ones_and_with_the_edit_before_it(t
     ]
 
 
+def test_edit_of_the_owner_is_shown_instead_of_a_later_one_of_its_sibling(trace: SectionBuilder) -> None:
+    trace.write(0, {"spec": {"lines": 1}}, "suite")
+    trace.write(0.1, {"metadata": {"ownerReferences": [{"kind": "Kite", "name": "a"}]}}, kind="ConfigMap", **CONFIG_MAP)
+    trace.write(0.2, {"spec": {"lines": 2}}, "suite")
+    trace.write(0.3, {"spec": {"lines": 3}}, "suite", name="b")
+    trace.poll(1, 5, **CONFIG_MAP)
+    assert details(trace)[-2] == "before the wait, Kite a: spec.lines: 1 -> 2 (update by suite)"
+
+
 def test_object_that_a_later_test_creates_was_still_missing(trace: SectionBuilder) -> None:
     trace.poll(0, 20, 0.1, 404)
     trace.write(25, {})

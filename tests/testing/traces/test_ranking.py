@@ -150,6 +150,16 @@ def test_updates_that_have_ended_are_given_with_their_times(trace: SectionBuilde
     ]
 
 
+def test_object_with_ordinary_updates_is_not_counted_with_one_in_a_loop(trace: SectionBuilder) -> None:
+    for number in range(4):
+        trace.write(number / 40, {"status": dict.fromkeys("xyz"[:number], 1) | {"w": 1}}, name="b")
+    for number in range(13):
+        trace.write(1 + number / 40, {"status": {"step": number}})
+    assert facts(trace, 4.3) == [
+        "Kite default/a: 12 changes in 0.3s, the last 3.0s before the end, by operator; repeatedly status.step"
+    ]
+
+
 def test_updates_of_many_objects_in_turn_are_counted_together(trace: SectionBuilder) -> None:
     for number in range(200):
         trace.write(number / 10, {"status": {"time": number}}, name=f"k{number % 50}")

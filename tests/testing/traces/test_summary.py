@@ -311,6 +311,21 @@ def test_events_that_differ_only_in_their_object_are_counted(server: Server, htt
     ]
 
 
+def test_events_with_different_error_codes_stay_apart(server: Server, http: httpx2.Client) -> None:
+    for name, message in (
+        ("red", '{"code":404} in 412ms'),
+        ("blue", '{"code":409} in 3ms'),
+        ("tan", '{"code":404} in 5ms'),
+    ):
+        subject = {"kind": "Kite", "namespace": "default", "name": name}
+        event = {"metadata": {"name": name}, "type": "Warning", "involvedObject": subject, "message": message}
+        http.post("/api/v1/namespaces/default/events", json=event)
+    assert facts(server, " Event from ") == [
+        'Kite default/blue: Warning Event from operator: {"code":409} in 3ms',
+        'Kite default/tan and 1 more: Warning Event from operator, 2 times: {"code":404} in 5ms',
+    ]
+
+
 def test_events_in_which_a_client_reports_a_problem(server: Server, http: httpx2.Client) -> None:
     subject = {"kind": "Kite", "namespace": "default", "name": "a"}
     common = {"metadata": {"generateName": "a-"}, "reason": "Failed"}

@@ -21,11 +21,12 @@ _MIN_SIMILARITY: Final = 0.6
 _MAX_NAME_LENGTH: Final = 253
 
 
-def describe_deletion(deletion: ChangeLine) -> str:
+def describe_deletion(deletion: ChangeLine, *, with_time: bool = False) -> str:
     """Return who has removed an object, and why if that was one of our controllers."""
     verb = "deleted" if deletion.verb in ("", "delete", "deletecollection") else "finalized and so deleted"
     reason = f", because {deletion.reason}" if deletion.reason else ""
-    return f"{verb} by {program_of(deletion)}{reason}"
+    moment = f" at {clock(deletion.time)}" if with_time else ""
+    return f"{verb} by {program_of(deletion)}{moment}{reason}"
 
 
 def explain_missing(line: Line, time: float, index: Index) -> str:
@@ -39,7 +40,7 @@ def explain_missing(line: Line, time: float, index: Index) -> str:
         earlier = None
     clauses = []
     if earlier and earlier.operation == "delete":
-        clauses.append(f"it was {describe_deletion(earlier)} at {clock(earlier.time)}")
+        clauses.append(f"it was {describe_deletion(earlier, with_time=True)}")
     elif is_complete and object_id not in index.histories and object_id not in index.unchanged:
         clauses.append(f"nobody has created it {index.beginning}")
     if later and later.operation == "create":

@@ -284,6 +284,9 @@ def _trigger(period: Period, names: set[Name], owners: set[Name]) -> ChangeLine 
     found = [change for change in edits if change.group not in index.builtin_groups and is_edit_by(change, target)]
     # KUTTL and Chainsaw run several tests at once, each in its own namespace.
     found = [change for change in found if change.namespace in ("", target.namespace)] or found
+    # The edit of another object of an owner's kind is meant for that object's own dependents.
+    siblings = {name for name in map(index.name_of, found) if any(name.kind == owner.kind for owner in owners)} - owners
+    found = [change for change in found if index.name_of(change) not in siblings]
     found = found or [change for change in edits if index.name_of(change) in owners]
     return found[-1] if found and index.name_of(found[-1]) not in names else None
 

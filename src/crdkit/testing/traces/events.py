@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
 from crdkit.apiserver.trace.lines import ChangeLine
 from crdkit.testing.traces.facts import Finding, Name, program_of, subjects, without_values
 from crdkit.testing.traces.index import Index
+
+_ERROR_CODE: Final = re.compile(r"(?<![\w.-])[45]\d\d(?![\w-]|\.\d)")
+"""Matches what may be an HTTP status. Unlike other numbers, it tells two errors apart."""
 
 
 def warnings(index: Index) -> Iterator[Finding]:
@@ -21,7 +26,8 @@ def warnings(index: Index) -> Iterator[Finding]:
         if string_at(event, "type") in ("", "Normal"):  # kopf also uses the types Error and Fatal.
             continue
         subject = _subject(event, index)
-        likeness = without_values(_text(event), subject.name, subject.namespace)
+        text = _text(event)
+        likeness = without_values(text, subject.name, subject.namespace), *_ERROR_CODE.findall(text)
         cause = program_of(writes[-1]), string_at(event, "type"), subject.kind, likeness
         yield Finding(writes[-1], subject, "Event", cause, _describe)
 

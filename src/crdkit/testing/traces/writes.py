@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from functools import partial
+from functools import partial, reduce
+from itertools import compress
+from operator import or_
 from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
@@ -116,22 +118,28 @@ def _count(changes: Sequence[ChangeLine]) -> int:
 def _updated(index: Index, series: Sequence[Sequence[ChangeLine]]) -> Iterator[Finding]:
     """Yield the objects of one kind with many updates, if the same fields keep changing."""
     frequent = sorted((updates for updates in series if _count(updates) >= _MIN_REPETITIONS), key=_count, reverse=True)
+    if sum(map(_count, frequent)) < _MIN_UPDATES:
+        return
+    sampled = [_repeated_paths(index, updates) for updates in frequent[:_SAMPLED_OBJECTS]]
+    if not all(sampled):  # Then the objects that are not in the sample cannot be assumed to be like it.
+        frequent = list(compress(frequent, sampled))
+    if not frequent:
+        return
+    repetitions = reduce(or_, sampled)
     changes = sorted((change for updates in frequent for change in updates), key=TIME)
-    if _count(changes) < _MIN_UPDATES:
-        return
-    repetitions: Counter[str] = Counter()
-    for updates in frequent[:_SAMPLED_OBJECTS]:
-        sample = updates[-_SAMPLED_UPDATES:]
-        counts = Counter(path for change in sample for path in index.changed_paths(change) or [_MANAGED_FIELDS])
-        minimum = min(_MIN_REPETITIONS, len(sample))
-        repetitions |= Counter({path: count for path, count in counts.items() if count >= minimum})
-    if not repetitions:
-        return
     is_routine = max(len(frequent), _count(frequent[0])) < _USUAL_REPETITIONS
     describe = partial(_describe_changes, index, changes, "changes", [path for path, _ in repetitions.most_common()])
     for updates in frequent:
         subject = index.name_of(updates[0])
         yield Finding(updates[0], subject, "updated", describe, describe, is_routine=is_routine, until=updates[-1].time)
+
+
+def _repeated_paths(index: Index, updates: Sequence[ChangeLine]) -> Counter[str]:
+    """Return the fields that keep changing in the last updates of one object, and how often each has."""
+    sample = updates[-_SAMPLED_UPDATES:]
+    counts = Counter(path for change in sample for path in index.changed_paths(change) or [_MANAGED_FIELDS])
+    minimum = min(_MIN_REPETITIONS, len(sample))
+    return Counter({path: count for path, count in counts.items() if count >= minimum})
 
 
 def _describe_changes(
