@@ -45,6 +45,23 @@ def test_reads_of_other_clients_and_selectors_are_other_waits(trace: SectionBuil
     assert found(trace) == [(0, 3), (3, 5), (5, 6)]
 
 
+@pytest.mark.parametrize(
+    ("offset", "fields", "code", "expected"),
+    [
+        (0.01, {"name": "default"}, 404, [(1, 5)]),
+        (-0.01, {"name": "", "verb": "list"}, 200, [(1, 5)]),
+        (0.01, {"name": "default"}, 200, [(1, 5), (1.01, 5.01)]),
+        (0.01, {"name": "other"}, 404, [(1, 5), (1.01, 5.01)]),
+    ],
+)
+def test_lookup_of_the_namespace_of_an_object_is_no_wait(
+    trace: SectionBuilder, offset: float, fields: dict[str, Any], code: int, expected: list[tuple[float, float]]
+) -> None:
+    trace.poll(1, 5, code=code)
+    trace.poll(1 + offset, 5 + offset, group="", resource="namespaces", namespace="", **fields)
+    assert sorted(found(trace)) == expected
+
+
 def test_wait_ends_before_the_cleanup_that_follows_it(trace: SectionBuilder) -> None:
     trace.write(0, {})
     trace.poll(0.5, 11)

@@ -93,7 +93,8 @@ class Clients:
         writes: list[Line] = [request for verb in WRITE_VERBS for request in by_verb.get(verb, ())]
         writes += filter(_may_be_of_test, index.changes)
         self._writes = grouped(sorted(writes, key=TIME), _client_of)
-        series = grouped(sorted([*by_verb.get("get", ()), *by_verb.get("list", ())], key=TIME), _reader_and_target)
+        all_reads = sorted([*by_verb.get("get", ()), *by_verb.get("list", ())], key=TIME)
+        series = grouped(_without_lookups_of_namespaces(all_reads), _reader_and_target)
         self._series = [own for reads in series.values() if (own := self._without_starts_of_watches(reads))]
 
     def waits(self) -> Iterator[Period]:
@@ -187,6 +188,25 @@ def _may_be_of_test(line: Line) -> bool:
     # Leader election polls its Lease.
     is_other = line.resource in ("", "leases") or line.origin in (Origin.SERVER, Origin.UNAUTHENTICATED)
     return not is_other and not line.user.startswith(SERVICE_ACCOUNT)
+
+
+def _without_lookups_of_namespaces(reads: Sequence[Request]) -> Iterator[Request]:
+    """Yield some reads in order, except those of namespaces that only serve a read of an object in one.
+
+    kubectl reads the namespace after a 404, to say which of the two is missing. A test lists them to look into each.
+    """
+    inside = grouped((read for read in reads if read.resource != "namespaces" and read.namespace), _client_of)
+    for read in reads:
+        is_lookup = False
+        if read.resource == "namespaces" and read.code < 400:
+            own = inside.get(_client_of(read), [])
+            if read.name:
+                earlier = _between(own, read.time - _MIN_SECONDS / 4, read.time)
+                is_lookup = any(other.code == 404 and other.namespace == read.name for other in earlier)
+            else:
+                is_lookup = bool(_between(own, read.time, read.time + _MIN_SECONDS / 4))
+        if not is_lookup:
+            yield read
 
 
 def _reader_and_target(request: Request) -> tuple[str, ...]:
