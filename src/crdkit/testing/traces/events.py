@@ -13,7 +13,7 @@ from crdkit.testing.traces.facts import Finding, Name, program_of, subjects, wit
 from crdkit.testing.traces.index import Index
 
 _ERROR_CODE: Final = re.compile(r"(?<![\w.-])[45]\d\d(?![\w-]|\.\d)")
-"""Matches what may be an HTTP status. Unlike other numbers, it tells two errors apart."""
+"""Matches a possible HTTP status code. Events whose messages have different codes are not grouped."""
 
 
 def warnings(index: Index) -> Iterator[Finding]:

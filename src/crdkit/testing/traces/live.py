@@ -147,7 +147,7 @@ class LiveSection:
         return summary.caveats(reading.parse(Exporter(self._trace).section(self._start, needed)))
 
     async def _excerpt(self) -> Excerpt:
-        if self._scope:  # The closing notes are about the whole run.
+        if self._scope:  # What the simulation reports at its end concerns all tests.
             excerpt, self._start.leftovers = self._scope.select(self._trace)
             return excerpt
         if self._simulation is not None:
