@@ -33,9 +33,9 @@ def crd_of(kind: str, plural: str, *versions: dict, **spec) -> dict:
     return crd | {"metadata": {"name": f"{plural}.example.com"}}
 
 
-def test_a_data_directory_keeps_a_crd_that_others_use(page, tmp_path) -> None:
+def test_a_crd_that_others_use_is_kept(page, tmp_path) -> None:
     save(path := tmp_path / "crd.yaml", make_crd())
-    with ui_process(path, "--data-dir", tmp_path / "data") as ui:
+    with ui_process(path) as ui:
         ui.create(CRONTABS, "other", apiVersion="example.com/v1", kind="CronTab")
         save(path, crd_of("Other", "others"))
         page.goto(ui.link)

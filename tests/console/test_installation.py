@@ -27,9 +27,9 @@ pytestmark = pytest.mark.slow
 class Files:
     """Installs manifests in a test server as ``crdkit ui`` does."""
 
-    def __init__(self, server: Server, **options: bool) -> None:
+    def __init__(self, server: Server) -> None:
         self._backend = backend_of(server)
-        self._installation = Installation(self._backend.server.registry, None, **options)
+        self._installation = Installation(self._backend.server.registry, None)
 
     def save(self, inputs: list[Input]) -> list[str]:
         self._backend.run(self._installation.update(inputs))
@@ -72,7 +72,15 @@ def test_objects_survive_a_mistake_in_their_file(apiserver: Server) -> None:
     files.save(valid)
     apiserver.patch("CronTab", "a", {"spec": {"replicas": 5}})
     invalid = placed("a.yaml", make_crd(scope="Wrong"), crontab(replicas=2))
-    for mistake in (list(parse(b"a: [", "a.yaml")), invalid, valid + placed("b.yaml", make_crd(scope="Cluster"))):
+    typos = [
+        {"kind": "CustomResourceDefinitio"},
+        {"apiVersion": "apiextension.k8s.io/v1"},
+        {"metadata": {"nme": "crontabs.example.com"}},
+        {"metadata": {"name": "crontab.example.com"}},
+    ]
+    misspelled = [placed("a.yaml", make_crd() | typo, crontab(replicas=2)) for typo in typos]
+    duplicated = valid + placed("b.yaml", make_crd(scope="Cluster"))
+    for mistake in (list(parse(b"a: [", "a.yaml")), invalid, duplicated, *misspelled):
         assert files.save(mistake) != []
         assert files.save(valid) == []
         assert apiserver.get("CronTab", "a")["spec"]["replicas"] == 5
@@ -89,8 +97,8 @@ def test_a_crd_that_did_not_come_from_the_files_is_never_deleted(apiserver: Serv
 
 
 @pytest.mark.parametrize("later", [[], [make_crd(scope="Cluster")]], ids=["removed", "replaced"])
-def test_a_persistent_store_keeps_the_custom_resources_of_others(apiserver: Server, later: list[Any]) -> None:
-    files = Files(apiserver, is_persistent=True)
+def test_the_custom_resources_of_others_are_never_deleted(apiserver: Server, later: list[Any]) -> None:
+    files = Files(apiserver)
     files.save(placed("a.yaml", make_crd(), crontab("own"), crontab("recreated")))
     apiserver.delete("CronTab", "recreated")
     for name in ("adopted", "recreated"):

@@ -10,6 +10,7 @@ from crdkit.apiextensions.crd.model import CRD
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run.cluster import TargetCluster
 from crdkit.checkers.dry_run.crd import InternalCRD
@@ -43,11 +44,10 @@ class Installation:
     """Installs manifests repeatedly. A problem is reported, and does not keep the other objects from being applied.
 
     An unchanged manifest is not sent again, so that the changes which clients have made to its object survive.
-    If the store ``is_persistent``, no custom resource is deleted with its CRD unless the files have created it.
+    No custom resource is deleted with its CRD unless the files have created it.
     """
 
-    def __init__(self, registry: Registry, simulation: Simulation | None, *, is_persistent: bool = False) -> None:
-        self._is_persistent = is_persistent
+    def __init__(self, registry: Registry, simulation: Simulation | None) -> None:
         self._registry = registry
         self._simulation = simulation
         self._cluster = TargetCluster(registry)
@@ -99,7 +99,8 @@ class Installation:
             content: old for content, old in self._applied.items() if content in contents or is_unreadable(old.document)
         }
         for key, crd in list(self._crds.items()):
-            if key not in keys and not is_unreadable(crd) and await self._remove_crd(crd):
+            is_gone = key not in keys and not is_unreadable(crd) and not _has_misspelled_copy(crd, documents)
+            if is_gone and await self._remove_crd(crd):
                 del self._crds[key]
         unchanged = {object_key(old.document.value) for old in self._applied.values()}
         for crd in filter(is_crd, documents):
@@ -111,7 +112,7 @@ class Installation:
     async def _remove_crd(self, crd: Document) -> bool:
         """Delete a CRD, or report why not. Return whether it is gone."""
         try:
-            stored = custom_resources(self._registry, crd.value) if self._is_persistent else []
+            stored = custom_resources(self._registry, crd.value)
             others = [obj for obj in stored if obj["metadata"]["uid"] not in self._created]
             if not others:
                 await remove_crd(self._registry, crd.value)
@@ -172,6 +173,15 @@ class Installation:
         subject = Subject(document.file, len(self.report.findings))  # The message names the object.
         self.report.findings.append(Finding(subject, document.line(), Severity.ERROR, "", message))
         self.documents[subject] = document
+
+
+def _has_misspelled_copy(crd: Document, documents: Sequence[Document]) -> bool:
+    """Return whether the file of a CRD has a manifest with its ``spec``, as after a typo in ``kind`` or ``name``."""
+
+    def defined(document: Document) -> tuple[str, JsonObject]:
+        return string_at(document.value, "spec", "group"), mapping_at(document.value, "spec", "names")
+
+    return any(document.file == crd.file and defined(document) == defined(crd) for document in documents)
 
 
 def _content(document: Document) -> bytes:

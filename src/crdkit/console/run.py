@@ -51,10 +51,10 @@ class Console:
 
     @asynccontextmanager
     async def serve(
-        self, server: Server, address: Address, simulation: Simulation | None = None, *, is_persistent: bool = False
+        self, server: Server, address: Address, simulation: Simulation | None = None
     ) -> AsyncIterator[None]:
         """Apply the manifests to a started server, and serve its console for the duration of the context."""
-        installation = Installation(server.registry, simulation, is_persistent=is_persistent)
+        installation = Installation(server.registry, simulation)
         await installation.update(self._files.inputs if self._files else ())
         self.report = installation.report
         workers = WorkerPool()

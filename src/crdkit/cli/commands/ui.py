@@ -84,7 +84,7 @@ def ui(
             _open_browser(console)
 
     with serving.configured(flags, kube_version, temporary=True) as settings:
-        serve = partial(console.serve, simulation=serving.simulation_of(settings), is_persistent=not flags["memory"])
+        serve = partial(console.serve, simulation=serving.simulation_of(settings))
         process.run(serving.with_trace(settings), on_ready, serve)
 
 
