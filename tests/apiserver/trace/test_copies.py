@@ -22,6 +22,7 @@ import yaml
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat import json as go_json
 from crdkit.apiserver.trace.secrets import PLACEHOLDER, SecretValues
+from crdkit.explore.verdicts.differences import contrast
 
 ALPHANUMERIC: Final = string.ascii_letters + string.digits
 ALPHABETS: Final = (
@@ -197,6 +198,15 @@ def test_a_word_in_a_name_is_public_unless_it_is_a_password(key: str, expected: 
 def test_a_copy_that_was_shortened_is_hidden(value: str, length: int, ellipsis: str) -> None:
     hidden = starred(known(value), f"got {value[:length]}{ellipsis}{value[-length:]}!")
     assert [word for word in hidden.replace("•", " ").split() if any(map(str.isalnum, word))] == ["got"]
+
+
+@pytest.mark.parametrize("alphabet", ALPHABETS[:5])
+@pytest.mark.parametrize("position", [100, 101, 150])
+def test_the_middle_of_a_value_is_hidden_in_a_comparison(alphabet: str, position: int) -> None:
+    value = "".join(random.Random(position).choices(alphabet, k=300))
+    for text in (value, base64.b64encode(value.encode()).decode()):
+        shown = contrast(text, f"{text[:position]}~{text[position + 1 :]}")
+        assert survivors(text, starred(known(value), shown), contrast("", "")) == []
 
 
 def test_the_last_lines_of_a_file_and_of_an_unknown_key_are_hidden() -> None:

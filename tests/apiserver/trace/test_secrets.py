@@ -155,3 +155,25 @@ def test_a_value_that_matches_everywhere_hides_no_other_from_the_search() -> Non
 def test_a_file_whose_lines_begin_with_a_quote_is_hidden_in_json() -> None:
     value = json.dumps({"password": "tulip9"}, indent=2)
     assert PLACEHOLDER.sub("*", known(value).redactor().text(json.dumps(json.dumps(value)))) == r'"\"*\""'
+
+
+@pytest.mark.parametrize(
+    ("text", "is_shown"),
+    [
+        *((text, True) for text in ("yes", "40", "password,ssh-key", "0.0.14", "2027-01-05T10:00:00Z", "")),
+        *(
+            (text, False)
+            for text in ("correct-horse-battery", "postgres://app:hunter22@db/app", "hunter", "4711", "no")
+        ),
+    ],
+)
+def test_an_annotation_of_a_secret_stays_only_if_it_is_a_setting(text: str, is_shown: bool) -> None:
+    secret = {"metadata": {"annotations": {"a": text}}, "data": {"ssh-key": base64.b64encode(b"no").decode()}}
+    known().redactor().secret(secret)
+    assert (secret["metadata"]["annotations"]["a"] == text) == is_shown
+
+
+def test_large_files_do_not_crowd_out_the_password_of_a_url(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(secrets, "_MAX_ALL_PARTS", 20)
+    files = ("\n".join(f"password=word-{number}-{line}" for line in range(10)) for number in range(5))
+    assert "tulip" not in known("db://app:tulip-nine@db", *files).redactor().text("login with tulip-nine")

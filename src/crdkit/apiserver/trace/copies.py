@@ -15,7 +15,7 @@ import re
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from functools import cache, lru_cache, partial
+from functools import cache, cached_property, lru_cache, partial
 from typing import Any, Final, Generic, TypeVar
 
 from crdkit.apiserver.trace import patterns
@@ -44,8 +44,15 @@ _MIN_REMNANT_LETTERS: Final = 4
 _MAX_REMNANT_BYTES: Final = 32
 _MAX_SHARERS: Final = 4
 """How many values with the same beginning or end are compared with a text that has it."""
+_MIDDLE_MARK: Final = "…".encode()
+"""The ellipsis with which crdkit marks a piece from the middle of a value. Other programs keep its two ends."""
+_MAX_MIDDLE_BYTES: Final = 512 * 1024
+"""The limit on the values whose pieces are indexed. The shortest come first."""
 
 _PROBE: Final = re.compile(rb"(?: ?[^ ]){%d}" % PROBE_LETTERS)
+_PIECES: Final = re.compile(rb" ?(?=([^ ](?: ?[^ ]){7}))[^ ] ?[^ ]")
+"""Matches at every second letter or digit of some runs, and captures eight of them."""
+_LETTER: Final = re.compile(rb"[A-Za-z0-9]")
 _HEADS: Final = re.compile(rb"(?=(.{%d}))" % _MIN_REMNANT_LETTERS)
 _SHORT_ESCAPE: Final = re.compile(rb"\\(?:x[0-9a-f]{0,2}|u[0-9a-f]{0,4}|[nrt])|%[0-9A-F]{0,2}")
 _ESCAPE_END: Final = re.compile(rb"[nrtux]?[0-9a-fA-F]{0,4}")
@@ -81,7 +88,7 @@ class Finder(Generic[T]):
                     needles.setdefault(data, needle)
                 else:
                     exact.add(patterns.exact(data))
-        ordered = sorted(needles.values(), key=lambda needle: needle.runs)
+        self._needles = ordered = sorted(needles.values(), key=lambda needle: needle.runs)
         self._beginnings = _Beginnings((needle.runs[:_MAX_REMNANT_BYTES], needle) for needle in ordered)
         self._ends = _Beginnings((needle.runs[-_MAX_REMNANT_BYTES:][::-1], needle) for needle in ordered)
         self._by_run: dict[bytes, list[tuple[Needle[T], int]]] = {}
@@ -114,6 +121,7 @@ class Finder(Generic[T]):
         """Yield the copies in a text, in any order. They can overlap."""
         yield from self._in_text(data)
         yield from self._remnants(data)
+        yield from self._middles(data)
         for match in _BYTE_LIST.finditer(data, max(_byte_lists().first(data, 0) - 3, 0)):  # Go prints bytes as numbers.
             numbers = list(_NUMBER.finditer(data, *match.span()))
             decoded = bytes(int(number[0], 16 if b"x" in number[0] else 10) % 256 for number in numbers)
@@ -152,9 +160,36 @@ class Finder(Generic[T]):
                 position = max(position, text.covered - 4 * PROBE_LETTERS)
             previous, previous_end = found, end
 
+    @cached_property
+    def _pieces(self) -> dict[bytes, tuple[Needle[T], int]]:
+        """The needle and the offset of each of the `_PIECES`. A value wins over its parts, since it is longer."""
+        pieces: dict[bytes, tuple[Needle[T], int]] = {}
+        size = 0
+        for needle in sorted(self._needles, key=lambda needle: len(needle.runs)):
+            if (size := size + len(needle.runs)) > _MAX_MIDDLE_BYTES:
+                break
+            for match in _PIECES.finditer(needle.runs):
+                pieces[match[1].replace(b" ", b"")] = needle, match.start(1)
+        return pieces
+
+    def _middles(self, data: bytes) -> Iterator[Copy[T]]:
+        """Yield the pieces of values next to a `_MIDDLE_MARK`, as in a comparison that skips what is equal."""
+        text = Text(data)
+        ends: dict[Needle[T], int] = {}
+        for mark in re.finditer(_MIDDLE_MARK, data):
+            start = max(mark.start() - _MAX_REMNANT_BYTES, text.covered)
+            places = [match.start() for match in _LETTER.finditer(data, start, mark.end() + _MAX_REMNANT_BYTES)]
+            letters = bytes(data[place] for place in places)
+            for index, place in enumerate(places):
+                piece = self._pieces.get(letters[index : index + 8])
+                if piece and place >= ends.get(piece[0], 0) and (copy := text.copy_at(place, *piece)):
+                    yield copy
+                    ends[piece[0]] = copy.end
+                    text.covered = max(text.covered, copy.end)
+
     def _remnants(self, data: bytes) -> Iterator[Copy[T]]:
         """Yield the beginnings of values before an ellipsis, and their ends after one. pytest shortens values so."""
-        if b"..." not in data and "…".encode() not in data:
+        if b"..." not in data and _MIDDLE_MARK not in data:
             return
         bounds = [0, *(position for match in ELLIPSIS.finditer(data) for position in match.span()), len(data)]
         for index in range(1, len(bounds) - 1, 2):

@@ -21,6 +21,7 @@ _MIN_PIECE_LETTERS: Final = 80
 """How much of any value is a copy by itself. A shorter piece of a file can be a host name or a common line."""
 _MAX_PLACES: Final = 32
 """How many places of one run are pursued in one gap."""
+_MAX_EDGE_BYTES: Final = 24
 
 RUN: Final = re.compile(rb"[A-Za-z0-9]{1,256}")
 PUNCTUATION: Final = bytes(byte for byte in range(256) if not bytes([byte]).isalnum())
@@ -127,8 +128,10 @@ def end_of(pattern: re.Pattern[bytes], data: bytes, position: int) -> int:
 
 
 def touches_ellipsis(data: bytes, start: int, end: int) -> bool:
-    """Return whether an ellipsis stands next to a span of a text."""
-    return ELLIPSIS.search(data[max(start - 6, 0) : start] + b" " + data[end : end + 6]) is not None
+    """Return whether an ellipsis stands next to a span of a text, apart from punctuation and a few other bytes."""
+    before, after = data[max(start - _MAX_EDGE_BYTES, 0) : start], data[end : end + _MAX_EDGE_BYTES]
+    low, high = max(len(before.rstrip(PUNCTUATION)) - 6, 0), len(after) - len(after.lstrip(PUNCTUATION)) + 6
+    return ELLIPSIS.search(before[low:] + b" " + after[:high]) is not None
 
 
 def _follow(runs: bytes, offset: int, data: bytes, span: range, gap: re.Pattern[bytes]) -> tuple[int, list[int]]:

@@ -17,7 +17,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from functools import cache, cached_property, lru_cache, partial
-from itertools import islice
+from itertools import chain, islice, zip_longest
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakSet
 
@@ -52,7 +52,10 @@ _MAX_KEYS: Final = 1000
 _MAX_PARTS: Final = 200
 """How many passwords are taken from one value."""
 _MAX_ALL_PARTS: Final = 10_000
-_MAX_PLAIN_ANNOTATION: Final = 64
+_SETTING: Final = re.compile(
+    r"(?i:true|false|yes|no)|\d{1,3}|v?\d{1,3}(?:\.\d{1,3}){2}|\d{4}-\d\d-\d\dT[\d:.+Z-]{8,24}"
+)
+"""Matches a switch, a small number, a version or a time."""
 _MAX_CACHED_LENGTH: Final = 4096
 _KEY: Final = os.urandom(32)
 """The key of the hash in a placeholder. With it, a placeholder does not help to guess its value."""
@@ -132,7 +135,9 @@ class _Group:
     def finder(self) -> Finder[_Value]:
         from crdkit.apiserver.trace.copies import Finder
 
-        parts = islice((part for value in reversed(self.values) for part in _parts(value.data)), _MAX_ALL_PARTS)
+        # Each value gets its first part before any gets its second, so large files cannot crowd out a URL's password.
+        rounds = zip_longest(*(_parts(value.data) for value in reversed(self.values)))
+        parts = islice(filter(None, chain.from_iterable(rounds)), _MAX_ALL_PARTS)
         return Finder((value.data, value) for value in (*self.values, *parts) if not self._names.has(value))
 
     def copies(self, data: bytes) -> Iterator[Copy[_Value]]:
@@ -140,12 +145,12 @@ class _Group:
         return (copy for copy in self.finder.copies(data) if not (copy.label and self._names.has(copy.label)))
 
 
-def _parts(data: bytes) -> Iterator[_Value]:
+def _parts(data: bytes) -> list[_Value]:
     from crdkit.apiserver.trace.passwords import passwords_in
 
     found = (part.encode(errors="replace") for part in passwords_in(data.decode(errors="replace")))
     parts = (part for part in found if part != data and _may_be_secret(part) and part not in _SWITCHES)
-    return islice((_Value(_Sort.PART, part) for part in parts), _MAX_PARTS)
+    return [_Value(_Sort.PART, part) for part in islice(parts, _MAX_PARTS)]
 
 
 def _may_be_secret(data: bytes) -> bool:
@@ -209,9 +214,10 @@ class Redactor:
         return self.text(value) if isinstance(value, str) else value
 
     def secret(self, obj: JsonObject) -> None:
-        """Hide all values of a Secret in place, however short, and the annotations that may have a copy or a hash."""
-        from crdkit.apiserver.trace.passwords import looks_generated
+        """Hide all values of a Secret in place, however short, and its annotations.
 
+        An annotation can have a copy, a hash or an earlier password. It stays only if it is a setting or lists keys.
+        """
         data = mapping_at(obj, "data")
         copies = set()
         for name, value in data.items():
@@ -220,9 +226,10 @@ class Redactor:
                 copies |= {value, decoded.decode(errors="replace")}
                 data[name] = _placeholder(decoded, self._style.has_digests)
         annotations = mapping_at(obj, "metadata", "annotations")
+        keys = {"", *data, *map(bytes.decode, _COMMON_WORDS)}
         for name, text in annotations.items():
-            is_plain = len(text) <= _MAX_PLAIN_ANNOTATION and not any(copy and copy in text for copy in copies)
-            if not PLACEHOLDER.fullmatch(text) and (not is_plain or looks_generated(text)):
+            is_plain = _SETTING.fullmatch(text) or keys.issuperset(text.split(","))
+            if not PLACEHOLDER.fullmatch(text) and (not is_plain or any(copy and copy in text for copy in copies)):
                 annotations[name] = _placeholder(text.encode(errors="replace"), self._style.has_digests)
 
 
