@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import random
 import re
 import shlex
 import subprocess
@@ -127,7 +128,8 @@ def value(apiserver_session):
 
 @pytest.mark.parametrize("attempt", [1, 2])
 def test_after_a_reset(value, apiserver, attempt, record_property):
-    record_property("value", value)
+    for copy in (value, {"password": value}, value.encode()):
+        record_property("value", copy)
     assert not value
 """
 OPERATOR = """
@@ -205,6 +207,47 @@ def test_the_name_of_a_secret_stays_readable_if_another_refers_to_it(apiserver) 
     apiserver.apply([referrer, SECRET | {"metadata": {"name": "orders-login"}}])
     apiserver.get("Secret", "orders-login")
     assert "Secret default/orders-login: the last read" in apiserver.summary()
+
+
+REJECTED = """
+from crdkit.testing import Server
+def rejected():
+    with Server() as server:
+        server.apply(json.loads(os.environ["SECRET"]))
+        server.patch("Namespace", "default", {"metadata": {"labels": {"a": os.environ["CANARY"]}}})
+"""
+
+
+@pytest.mark.parametrize(
+    ("file", "use"),
+    [
+        ("test_a.py", "rejected()"),
+        ("conftest.py", "rejected()"),
+        ("below/conftest.py", "rejected()"),
+        ("conftest.py", "def pytest_sessionstart(): rejected()"),
+        ("conftest.py", "def pytest_configure(): rejected()"),
+    ],
+)
+def test_an_error_outside_a_test(file: str, use: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("SECRET", json.dumps(SECRET))
+    monkeypatch.setenv("CANARY", CANARY)
+    Path("below").mkdir()
+    Path(file).write_text(f"import json, os\n{REJECTED}\n{use}")
+    result = run_pytest(Path.cwd())
+    assert 'Invalid value: "(hidden ' in result.stdout
+    assert "tulip9" not in result.stdout
+
+
+def test_a_comparison_that_shows_only_the_middle_of_a_value(monkeypatch: pytest.MonkeyPatch) -> None:
+    value = base64.b64encode(random.Random(0).randbytes(150)).decode()
+    monkeypatch.setenv("SECRET", json.dumps(SECRET | {"stringData": {"token": value}}))
+    Path("test_a.py").write_text(
+        "import json, os\ndef test(apiserver):\n apiserver.apply(secret := json.loads(os.environ['SECRET']))\n"
+        " value = secret['stringData']['token']\n assert value == value[:100] + '~' + value[101:]"
+    )
+    output = run_pytest(Path.cwd()).stdout
+    assert "identical trailing characters" in output
+    assert value[95:105] not in output
 
 
 def test_the_command_for_a_test_whose_parameter_is_a_secret(tmp_path: Path) -> None:

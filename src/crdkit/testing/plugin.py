@@ -5,7 +5,6 @@ from __future__ import annotations
 # ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
 import logging
 import os
-import sys
 import time
 import warnings
 from collections.abc import Generator
@@ -18,13 +17,13 @@ import pytest
 
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions, options_of
 from crdkit.options.syntax import output_path
-from crdkit.testing import plugin_isolation
+from crdkit.testing import plugin_isolation, plugin_output_hooks
 
 if TYPE_CHECKING:
     from crdkit.testing.reports import TestTrace  # noqa: F401 (the type of a stash key)
     from crdkit.testing.server import Server
 
-pytest_plugins = [plugin_isolation.__name__]
+pytest_plugins = [plugin_isolation.__name__, plugin_output_hooks.__name__]
 
 _OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
@@ -291,7 +290,7 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Add what the server saw to the report of a failed test, and the caveats about a pass to that of another."""
     report = yield
-    if (report.longrepr or report.sections or report.user_properties) and _may_have_server():
+    if (report.longrepr or report.sections or report.user_properties) and plugin_output_hooks.may_have_server():
         from crdkit.testing import plugin_output
 
         plugin_output.finish(report)
@@ -315,48 +314,6 @@ def pytest_runtest_makereport(
     if report.when == "teardown":
         del item.stash[_TRACE]  # pytest keeps each item until the end, and with it the log.
     return report
-
-
-@pytest.hookimpl(tryfirst=True, specname="pytest_runtest_logreport")
-def pytest_runtest_logreport_of_subtest(report: pytest.TestReport) -> None:
-    """Finish the report of a subtest, which gets its captured output after it has been made."""
-    if hasattr(report, "context") and _may_have_server():
-        from crdkit.testing import plugin_output
-
-        plugin_output.finish_sections(report)
-
-
-@pytest.hookimpl(wrapper=True, specname="pytest_fixture_setup")
-def pytest_fixture_setup_for_output(request: pytest.FixtureRequest) -> Generator[None, object, object]:
-    """Let `plugin_output` know when a fixture is set up that outlasts its test."""
-    if request.scope == "function" or not _may_have_server():
-        return (yield)
-    from crdkit.testing import plugin_output
-
-    with plugin_output.wider_fixture():
-        return (yield)
-
-
-def pytest_runtest_logstart() -> None:
-    """Let `plugin_output` know that a test begins."""
-    if _may_have_server():
-        from crdkit.testing import plugin_output
-
-        plugin_output.begin_test()
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_warning_recorded(warning_message: warnings.WarningMessage) -> None:
-    """Finish a warning that no test has caught."""
-    if _may_have_server():
-        from crdkit.testing import plugin_output
-
-        plugin_output.finish_warning(warning_message)
-
-
-def _may_have_server() -> bool:
-    """Return whether this process may have started a server, which can be a test's own."""
-    return "crdkit.testing.server" in sys.modules
 
 
 def _redirect(item: pytest.Item, server: Server) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import re
+import traceback
 import warnings
 from contextlib import AbstractContextManager
 from typing import Final
@@ -43,7 +44,7 @@ def printable(text: str) -> str:
     return _hidden_text(text, redactor_for_process())
 
 
-def finish(report: pytest.TestReport) -> None:
+def finish(report: pytest.TestReport | pytest.CollectReport) -> None:
     """Hide the secrets of this process's servers in a report.
 
     That includes those of passing phases, since a JUnit file takes a failed test's output from that of its teardown.
@@ -54,16 +55,29 @@ def finish(report: pytest.TestReport) -> None:
         report.longrepr = path, line, redactor.text(reason)
     else:
         report.longrepr = _hidden(report.longrepr, redactor)  # type: ignore[assignment]
-    if hasattr(report, "wasxfail"):
-        report.wasxfail = redactor.text(report.wasxfail)
-    report.user_properties = [(name, _hidden_property(value, redactor)) for name, value in report.user_properties]
+    if isinstance(report, pytest.TestReport):
+        if hasattr(report, "wasxfail"):
+            report.wasxfail = redactor.text(report.wasxfail)
+        report.user_properties = [(name, _hidden_property(value, redactor)) for name, value in report.user_properties]
     finish_sections(report)
 
 
-def finish_sections(report: pytest.TestReport) -> None:
+def finish_sections(report: pytest.TestReport | pytest.CollectReport) -> None:
     """Hide the secrets in the captured output of a report. Its summary has none, and the command in it must work."""
     redactor = redactor_for_process()
     report.sections = [(title, redactor.text(text) if title != TITLE else text) for title, text in report.sections]
+
+
+def finish_internal_error(representation: object) -> None:
+    """Hide the secrets in pytest's representation of an error in a hook."""
+    _hidden(representation, redactor_for_process(marks_base64=True))
+
+
+def check_start_error(error: Exception) -> None:
+    """Raise `pytest.UsageError` in place of an error that has a secret, since no hook sees it before it is printed."""
+    text = "".join(traceback.format_exception(error))
+    if (hidden := printable(text)) != text:
+        raise pytest.UsageError(hidden) from None
 
 
 def finish_warning(warning: warnings.WarningMessage) -> None:
@@ -73,7 +87,8 @@ def finish_warning(warning: warnings.WarningMessage) -> None:
 
 
 def _hidden_property(value: object, redactor: Redactor) -> object:
-    return redactor.text(value) if isinstance(value, str) else value
+    text = str(value)  # That is what a JUnit file gets.
+    return redactor.text(text) if redactor.is_in(text) else value
 
 
 def _hidden_text(text: str, redactor: Redactor) -> str:
