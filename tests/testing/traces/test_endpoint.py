@@ -20,6 +20,8 @@ from tests.support.testing.kites import KITES, kite
 
 pytestmark = pytest.mark.slow
 
+MERGE = {"Content-Type": "application/merge-patch+json"}
+
 
 @pytest.fixture(autouse=True)
 def private_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -66,7 +68,43 @@ def test_retry_for_an_earlier_object_counts_only_if_the_test_uses_that(
         http.get(f"{KITES}/owner")
     http.post(KITES, json=child)
     text = http.get("/crdkit/summary", params={"since": since}).text
-    assert ("default/child" in text, "retries for objects from before this test (1)" in text) == (is_used, not is_used)
+    assert ("default/child" in text, "those from before this test (1)" in text) == (is_used, not is_used)
+    assert "no rejected request" not in text
+
+
+def test_another_rejection_for_a_shared_object_is_no_retry(server: Server, http: httpx2.Client) -> None:
+    server.apply(kite())
+    http.patch(f"{KITES}/a", json={"spec": {"lines": "two"}}, headers=MERGE)
+    http.get("/version")
+    since = time.time()
+    http.patch(f"{KITES}/a", json={"spec": {"color": 1}}, headers=MERGE)
+    assert "422 patch Kite default/a" in http.get("/crdkit/summary", params={"since": since}).text
+
+
+@pytest.mark.parametrize("used", ["top", "other"])
+def test_retries_and_events_belong_to_a_test_that_uses_a_stored_owner(
+    server: Server, http: httpx2.Client, used: str
+) -> None:
+    (child, _) = server.apply([kite("top"), kite("other")])
+    for name in ("middle", "child"):
+        reference = {"apiVersion": child["apiVersion"], "kind": "Kite", **child["metadata"]}
+        owners = [{key: reference[key] for key in ("apiVersion", "kind", "name", "uid")}]
+        (child,) = server.apply(kite() | {"metadata": {"name": name, "ownerReferences": owners}})
+    involved = {"apiVersion": child["apiVersion"], "kind": "Kite", "name": "child", "namespace": "default"}
+    event = {"apiVersion": "v1", "kind": "Event", "metadata": {"name": "e"}, "involvedObject": involved}
+
+    def retry(count: int) -> None:
+        http.patch(f"{KITES}/child", json={"spec": {"lines": "two"}}, headers=MERGE)
+        http.request("DELETE", f"{KITES}/child", json={"preconditions": {"uid": "wrong"}})
+        server.apply(event | {"type": "Warning", "reason": "Torn", "count": count})
+        http.get("/version")
+
+    retry(1)
+    since = time.time()
+    http.patch(f"{KITES}/{used}", json={"spec": {"color": "teal"}}, headers=MERGE).raise_for_status()
+    retry(2)
+    text = http.get("/crdkit/summary", params={"since": since}).text
+    assert [part in text for part in ("422 patch", "409 delete", "Torn")] == [used == "top"] * 3
 
 
 def test_delivery_that_began_before_the_test_is_not_denied(server: Server, http: httpx2.Client) -> None:

@@ -215,7 +215,7 @@ class Trace:
         return sorted(changes, key=lambda change: change.number)
 
     def first_rejection(self, request: RequestEntry) -> float:
-        """Return when a request like a rejected one first got that status, in Unix seconds."""
+        """Return when a request like a rejected one first got that response, in Unix seconds."""
         return self._first_rejections.get(_likeness(request), request.time)
 
     def may_have_deleted(self, key: str) -> bool:
@@ -247,7 +247,7 @@ class Trace:
 
 
 def _likeness(request: RequestEntry) -> int:
-    return hash((request.user, request.info.verb, request.info.path, request.name, request.code))
+    return hash((request.user, request.info.verb, request.info.path, request.name, request.code, request.message))
 
 
 class WatchRecorder:

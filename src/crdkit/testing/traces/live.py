@@ -20,7 +20,7 @@ from crdkit.apiserver.trace.entries import AnyEntry, Category, ChangeEntry, Deli
 from crdkit.apiserver.trace.lines import Log, ObjectJson, Unchanged
 from crdkit.apiserver.trace.trace import Excerpt
 from crdkit.testing.traces import reading, summary
-from crdkit.testing.traces.scope import Scope
+from crdkit.testing.traces.scope import Scope, readable_entry
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
@@ -148,7 +148,7 @@ class LiveSection:
 
     async def _excerpt(self) -> Excerpt:
         if self._scope:  # What the simulation reports at its end concerns all tests.
-            excerpt, self._start.leftovers = self._scope.select(self._trace)
+            excerpt, self._start.leftovers = self._scope.select(self._trace, self._server.registry)
             return excerpt
         if self._simulation is not None:
             for note in await self._simulation.closing_notes():
@@ -175,11 +175,7 @@ class LiveSection:
             for request in requests
             if request.name and (info := by_resource.get((request.group, request.resource)))
         }
-        # A list leaves out an object that cannot be read, for which get() would raise an error.
-        return [
-            (info, [item for item in registry.cache.list(key, limit=1).entries if item.key == key])
-            for key, info in named.items()
-        ]
+        return [(info, [entry]) for key, info in named.items() if (entry := readable_entry(registry, key))]
 
 
 def _unchanged(stored: _Stored, excerpt: Excerpt) -> Iterator[Unchanged]:

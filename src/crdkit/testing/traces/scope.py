@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apiserver.observability.request_tracer import decode_body
+from crdkit.apiserver.registry.resource import Resource
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.storage.types import Entry
 from crdkit.apiserver.trace.entries import AnyEntry, ChangeEntry, Delivery, RequestEntry, Subject
+from crdkit.apiserver.trace.retention import Kept
 from crdkit.apiserver.trace.trace import DELIVERY_SECONDS, Excerpt, Trace
 
 
@@ -18,15 +24,15 @@ class Scope(NamedTuple):
     since: float
     namespace: str = ""
 
-    def select(self, trace: Trace) -> tuple[Excerpt, int]:
+    def select(self, trace: Trace, registry: Registry) -> tuple[Excerpt, int]:
         """Return the entries of the test, and the number of those in its period that continue an earlier failure.
 
         An operator goes on retrying for an object that a failed test has left behind. That is no part of this test,
-        unless it has read, created or edited an object of that name.
+        unless it has read, created or edited an object of that name, or one of its owners.
         """
         entries, omitted = trace.excerpt(trace.number_at(self.since - DELIVERY_SECONDS))
         own = [kept for kept in entries if self._has(kept.entry)]
-        used = {kept.entry.name for kept in own if isinstance(kept.entry, RequestEntry) and _uses_object(kept.entry)}
+        used = _Used(own, registry)
         selected = [kept for kept in own if not self._is_leftover(kept.entry, trace, used)]
         return Excerpt(selected, omitted), len(own) - len(selected)
 
@@ -43,16 +49,74 @@ class Scope(NamedTuple):
             return True
         return (subject.name if subject.resource == "namespaces" else subject.namespace) in ("", self.namespace)
 
-    def _is_leftover(self, entry: AnyEntry, trace: Trace, used: set[str]) -> bool:
+    def _is_leftover(self, entry: AnyEntry, trace: Trace, used: _Used) -> bool:
         """Return whether an entry repeats an earlier rejection or Event, for an object that the test has not used."""
         if isinstance(entry, ChangeEntry) and entry.subject and entry.subject.kind == "Event":
-            previous = entry.event.previous
-            return bool(previous and string_at(json.decode(previous.value), "involvedObject", "name") not in used)
+            if (previous := entry.event.previous) is None:
+                return False
+            involved = mapping_at(json.decode(previous.value), "involvedObject")
+            return not used.includes(used.referred([involved], string_at(involved, "namespace")))
         if not isinstance(entry, RequestEntry) or entry.code < 400 or trace.first_rejection(entry) >= self.since:
             return False
-        owners = _owners(entry)
+        owners = _sent_owners(entry)
         has_object = bool(owners or entry.info.name)  # Without an owner, nothing says whom a create is for.
-        return has_object and used.isdisjoint([entry.name, *owners])
+        return has_object and not used.includes([used.named(entry), *used.referred(owners, entry.info.namespace)])
+
+
+class _Target(NamedTuple):
+    """An object that need not exist. Its ``resource`` is None if that is not served."""
+
+    resource: Resource | None
+    namespace: str
+    name: str
+
+
+class _Used:
+    """The objects that a test has read, created or edited, by their names, and those that they own at any depth."""
+
+    def __init__(self, entries: Sequence[Kept], registry: Registry) -> None:
+        requests = (kept.entry for kept in entries if isinstance(kept.entry, RequestEntry))
+        self._names = {request.name for request in requests if _uses_object(request)}
+        self._registry = registry
+        events = (kept.entry.event for kept in entries if isinstance(kept.entry, ChangeEntry))
+        self._deleted = {event.key: event.previous for event in events if not event.value}
+        self._owners: dict[_Target, list[_Target]] = {}
+
+    def includes(self, targets: Iterable[_Target]) -> bool:
+        """Return whether any of some objects is one of them."""
+        pending, seen = list(targets), set()
+        while pending:
+            if (target := pending.pop()).name in self._names:
+                return True
+            if target not in seen:  # Objects can own each other.
+                seen.add(target)
+                pending += self._owners_of(target)
+        return False
+
+    def referred(self, references: Iterable[Json], namespace: str) -> Iterator[_Target]:
+        """Yield the object of each reference with ``apiVersion``, ``kind`` and ``name``."""
+        for reference in references:
+            resource = self._registry.find_kind(string_at(reference, "apiVersion"), string_at(reference, "kind"))
+            yield _Target(resource, namespace, string_at(reference, "name"))
+
+    def named(self, request: RequestEntry) -> _Target:
+        """Return the object that a request is for."""
+        info = request.info
+        return _Target(self._registry.find(info.group, info.version, info.resource), info.namespace, request.name)
+
+    def _owners_of(self, target: _Target) -> list[_Target]:
+        if target not in self._owners and target.resource and target.resource.info.prefix:
+            key = target.resource.info.key(target.namespace, target.name)
+            entry = readable_entry(self._registry, key) or self._deleted.get(key)
+            references = items_at(json.decode(entry.value), "metadata", "ownerReferences") if entry else ()
+            self._owners[target] = list(self.referred(references, target.namespace))
+        return self._owners.get(target, [])
+
+
+def readable_entry(registry: Registry, key: str) -> Entry | None:
+    """Return the object at a storage key, or None if there is none or it cannot be read."""
+    # A list leaves out an object that cannot be read, for which get() would raise an error.
+    return next((entry for entry in registry.cache.list(key, limit=1).entries if entry.key == key), None)
 
 
 def _uses_object(request: RequestEntry) -> bool:
@@ -60,9 +124,8 @@ def _uses_object(request: RequestEntry) -> bool:
     return bool(request.name) and (request.info.verb == "get" or is_edit)
 
 
-def _owners(request: RequestEntry) -> list[str]:
-    """Return the names of the owners of the object in a request's body."""
+def _sent_owners(request: RequestEntry) -> Sequence[Json]:
+    """Return the references to the owners of the object in a request's body."""
     with suppress(ValueError):  # The request was rejected, and may be malformed.
-        sent = decode_body(request.body, request.content_type, request.kube)
-        return [string_at(owner, "name") for owner in items_at(sent, "metadata", "ownerReferences")]
+        return items_at(decode_body(request.body, request.content_type, request.kube), "metadata", "ownerReferences")
     return []

@@ -116,7 +116,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
     if omitted := sum(section.omitted for section in sections):
         omissions.append(f"{omitted:,} old entries that no longer fitted into the trace")
     if leftovers := sum(section.leftovers for section in sections):
-        omissions.append(f"retries for objects from before this test ({leftovers:,})")
+        omissions.append(f"rejections and Events that repeat those from before this test ({leftovers:,})")
     if not all(section.is_complete for section in sections):
         omissions.append("what happened after the trace was cut off, as when a server is killed")
     return Summary(periods, [topic for topic in topics if topic.facts], omissions)
@@ -219,7 +219,8 @@ def _fact(findings: Sequence[Finding]) -> Fact:
 
 def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
     """Return a summary as at most `MAX_LINES` lines for a terminal, of which the last are those of ``footer``."""
-    lines = [] if any(topic.heading != _NOT_SIMULATED for topic in summary.topics) else [_NOTHING]
+    is_empty = not summary.omissions and all(topic.heading == _NOT_SIMULATED for topic in summary.topics)
+    lines = [_NOTHING] if is_empty else []
     omissions = []
     for topic in summary.topics:
         if topic.heading in (_WAITS, _LAST_READS):
