@@ -71,5 +71,17 @@ def test_cache_keeps_the_latest_runs(tmp_path: Path, monkeypatch: pytest.MonkeyP
     assert sorted((tmp_path / "traces").iterdir()) == paths[2:]
 
 
+def test_cache_keeps_all_servers_of_a_recent_suite(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(files, "default_cache_directory", lambda: tmp_path)
+    paths = [files.default_path(1e9 + number, 1, of_tests=True) for number in range(files.KEPT_RUNS + 5)]
+    files.append(paths[0], SECTION)
+    os.utime(paths[0], (1e9, 1e9))
+    for path in paths[1:]:
+        files.append(path, SECTION)
+    long_run = files.default_path(1e9, 1)
+    files.append(long_run, SECTION)
+    assert sorted((tmp_path / "traces").iterdir()) == [long_run, *paths[1:]]
+
+
 def test_a_user_who_discards_the_trace_gets_no_advice() -> None:
     assert files.location(files.NOWHERE) == f"Trace: written to {files.NOWHERE}"

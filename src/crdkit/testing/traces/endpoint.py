@@ -56,7 +56,7 @@ class SummaryHandler(ControlHandler):
         capture = await section.capture(has_failed=True)
 
         def explain() -> list[str]:
-            trace_file = files.default_path(self._started, os.getpid())
+            trace_file = files.default_path(self._started, os.getpid(), of_tests=True)
             footer = files.save_test(trace_file, capture.title, capture.lines, capture.logs)
             return [f"crdkit: {summary.TITLE}", *summary.render(capture.summarize(), footer), ""]
 

@@ -20,6 +20,9 @@ from crdkit.system import own_files, streams
 
 KEPT_RUNS: Final = 20
 """How many of the latest runs keep their files in the cache directory."""
+_SUITE_SECONDS: Final = 3600
+"""How long the sections that tests have asked for are kept in any case. A suite can have many servers."""
+_OF_TESTS: Final = "-tests"
 MAX_FILE_BYTES: Final = 256 * 1024 * 1024
 """The size from which a file with several sections takes no more of them."""
 _MAX_LIST_BYTES: Final = 1024 * 1024
@@ -33,9 +36,12 @@ _streams: Final[dict[Path, streams.Stream | OSError]] = {}
 """The streams that have a trace's header, or why they do not. They stay open, or the reader of a pipe would leave."""
 
 
-def default_path(started: float, process: int) -> Path:
-    """Return the path in the user's cache directory for the trace of a run, given its Unix time and its process ID."""
-    name = f"{time.strftime('%Y%m%d-%H%M%S', time.localtime(started))}-{process}.jsonl"
+def default_path(started: float, process: int, *, of_tests: bool = False) -> Path:
+    """Return the path in the user's cache directory for the trace of a run, given its Unix time and its process ID.
+
+    The file ``of_tests`` has the sections that tests have asked one server for.
+    """
+    name = f"{time.strftime('%Y%m%d-%H%M%S', time.localtime(started))}-{process}{_OF_TESTS if of_tests else ''}.jsonl"
     directory = _default_directory()
     return directory / name if directory else NOWHERE
 
@@ -142,9 +148,17 @@ def _create(path: Path, flags: int) -> None:
     finally:
         temporary.unlink(missing_ok=True)
     if path.parent == _default_directory():
-        for old in sorted(path.parent.glob("[0-9]*-[0-9]*-[0-9]*.jsonl"))[:-KEPT_RUNS]:
-            own_files.remove(old, SIGNATURE)
-            remove_logs(old)
+        _remove_earlier_runs(path)
+
+
+def _remove_earlier_runs(new: Path) -> None:
+    """Delete the oldest traces beside a new one. Its own name is old too if its server has run for long."""
+    others = sorted(set(new.parent.glob("[0-9]*-[0-9]*-[0-9]*.jsonl")) - {new})
+    for old in others[: 1 - KEPT_RUNS]:
+        with contextlib.suppress(FileNotFoundError):  # Another process has been quicker.
+            if not (old.stem.endswith(_OF_TESTS) and time.time() - old.lstat().st_mtime < _SUITE_SECONDS):
+                own_files.remove(old, SIGNATURE)
+                remove_logs(old)
 
 
 def log_directory(path: Path) -> Path | None:
