@@ -74,6 +74,16 @@ def test_detects_a_loop_that_is_slower_than_the_quiet_time(server: Server, http:
             server.wait_until_idle(0.05, timeout=0)
 
 
+@pytest.mark.slow
+def test_a_given_timeout_ends_the_wait_for_a_loop(server: Server, http: httpx2.Client) -> None:
+    for pause in (0, 0.3, 0.3):
+        time.sleep(pause)
+        http.post(KITES, json=kite())
+    with pytest.raises(WaitTimeout, match="without a pause of"):
+        server.wait_until_idle(0.01, timeout=0)
+    server.wait_until_idle(0.01)
+
+
 def test_reactions_to_the_test_are_no_loop(server: Server, http: httpx2.Client) -> None:
     for _ in range(3):
         server.apply(kite("b"))

@@ -140,8 +140,10 @@ class RecordingClient(Client):
 
         Keyword arguments narrow the requests that count; see `Match`. Rejected and no-op writes count. Leases, which
         leader election renews forever, count only if ``kind`` is given. Raises `WaitTimeout` if writes continue for
-        more than ``timeout`` seconds (by default the server's).
+        more than ``timeout`` seconds (by default the server's), or if a ``timeout`` that you give ends before a loop
+        would have written again.
         """
+        has_limit = timeout is not None
         timeout = self._wait_for_kind(match.get("kind"), timeout)
         matcher = self._matcher({"verb": "write", **match})
 
@@ -169,6 +171,8 @@ class RecordingClient(Client):
                 if due > last_write + quiet:  # This long pause must not make the next call wait even longer.
                     self._loop_free_time = time.time()
                 return
+            elif has_limit and time.monotonic() >= max(last_write + quiet, deadline):
+                break
             time.sleep(waiting.POLL_SECONDS)
         self._record(Wait(_most_written(writes, start), "for clients to stop writing", start, has_failed=True))
         frequent = Counter(repr(_public(write)) for write in writes).most_common(_SHOWN_WRITES)
