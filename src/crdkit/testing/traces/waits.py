@@ -29,6 +29,13 @@ _MIN_SECONDS: Final = 0.8
 """The shortest wait, and the shortest pause that ends one. Gomega's Eventually gives up after a second by default."""
 _MAX_VARIATION: Final = 1.5
 """The factor by which two intervals of a poll may differ."""
+_MIN_REGULAR: Final = 1 / 2
+"""The share of a poll's reads that have its usual interval. A poll can read its object twice in each round."""
+_MIN_IN_STEP: Final = 2 / 3
+"""The share of a reconciliation's reads that come with writes. A loop with its own pace reaches at most a half."""
+_NEAR: Final = 1 / 4
+"""Two things come together if at most this share of an interval, or else of the shortest wait, lies between them."""
+_MOMENT: Final = _NEAR * _MIN_SECONDS
 
 
 class Period(NamedTuple):
@@ -140,7 +147,7 @@ class Clients:
     def _ends_with_first_change(self, watch: Delivery) -> bool:
         """Return whether a watch was closed as soon as its object had changed, as when a wait succeeds."""
         changes = _between(self._index.histories.get(watch.object_id, []), watch.time - watch.seconds, watch.time)
-        return bool(changes) and watch.time - changes[0].time < _MIN_SECONDS / 4
+        return bool(changes) and watch.time - changes[0].time < _MOMENT
 
     def _without_starts_of_watches(self, reads: Sequence[Request]) -> Sequence[Request]:
         """Return some reads of one target, without the last one before each watch of it. That is its first state."""
@@ -201,10 +208,10 @@ def _without_lookups_of_namespaces(reads: Sequence[Request]) -> Iterator[Request
         if read.resource == "namespaces" and read.code < 400:
             own = inside.get(_client_of(read), [])
             if read.name:
-                earlier = _between(own, read.time - _MIN_SECONDS / 4, read.time)
+                earlier = _between(own, read.time - _MOMENT, read.time)
                 is_lookup = any(other.code == 404 and other.namespace == read.name for other in earlier)
             else:
-                is_lookup = bool(_between(own, read.time, read.time + _MIN_SECONDS / 4))
+                is_lookup = bool(_between(own, read.time, read.time + _MOMENT))
         if not is_lookup:
             yield read
 
@@ -247,8 +254,9 @@ def _runs(reads: Sequence[Request]) -> Iterator[Sequence[Request]]:
     for position, interval in enumerate(intervals):
         if interval <= _MIN_SECONDS:
             continue
-        # A poll can read its object twice in each round.
-        neighbors = intervals[max(position - 2, 0) : position] + intervals[position + 1 : position + 3]
+        # One round of a poll can have several reads, but fewer than a poll of their own.
+        before = intervals[max(position + 1 - _MIN_READS, 0) : position]
+        neighbors = before + intervals[position + 1 : position + _MIN_READS]
         if not any(_are_similar(other, interval) for other in neighbors):
             yield reads[start : position + 1]
             start = position + 1
@@ -256,22 +264,22 @@ def _runs(reads: Sequence[Request]) -> Iterator[Sequence[Request]]:
 
 
 def _is_regular(reads: Sequence[Request]) -> bool:
-    """Return whether half of the reads have the interval that takes most of the time. Retries and bursts do not."""
+    """Return whether enough of the reads have the interval that takes most of the time. Retries and bursts do not."""
     pairs = sorted(zip(_intervals(reads), (read.count for read in reads[1:]), strict=True))
     totals = list(accumulate(interval * count for interval, count in pairs))
     usual = pairs[bisect_right(totals, totals[-1] / 2)][0]
     count = sum(count for interval, count in pairs if _are_similar(interval, usual))
-    return count + 1 >= max(_MIN_READS, _count(reads) / 2)
+    return count + 1 >= max(_MIN_READS, _count(reads) * _MIN_REGULAR)
 
 
 def _is_in_step(reads: Sequence[Request], writes: Sequence[Line]) -> bool:
     """Return whether most reads come together with writes, and with pauses between, as those of a reconciliation do."""
     count = 0
     for earlier, later in pairwise(reads):
-        margin = (later.time - earlier.time) / 4
+        margin = (later.time - earlier.time) * _NEAR
         has_pause = not _between(writes, earlier.time + margin, later.time - margin)
         count += has_pause and bool(_between(writes, earlier.time, later.time))
-    return 3 * count >= 2 * (len(reads) - 1)  # A loop with its own pace does this for at most half of them.
+    return count >= _MIN_IN_STEP * (len(reads) - 1)
 
 
 def _ends_with_change(reads: Sequence[Request], changes: Sequence[ChangeLine]) -> bool:
