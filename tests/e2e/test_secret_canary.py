@@ -122,6 +122,13 @@ def test_after_the_server_was_freed():
     gc.collect()
     assert not value
 
+def test_that_resets_its_own_server():
+    with Server() as server:
+        value = write(server)
+        server.reset()
+        server.reset()
+    assert not value
+
 @pytest.fixture(scope="module")
 def value(apiserver_session):
     return write(apiserver_session)
@@ -198,7 +205,7 @@ def test_a_failed_comparison_of_strings(comparison: str, expected: str) -> None:
 def test_values_that_outlive_their_secret() -> None:
     Path("test_a.py").write_text(OUTLIVING)
     output = run_pytest(Path.cwd(), "--junit-xml=../out/junit.xml", "--override-ini=junit_family=xunit1").stdout
-    assert "3 failed" in output
+    assert "4 failed" in output
     assert_hidden(output)
 
 
@@ -226,6 +233,8 @@ def rejected():
         ("below/conftest.py", "rejected()"),
         ("conftest.py", "def pytest_sessionstart(): rejected()"),
         ("conftest.py", "def pytest_configure(): rejected()"),
+        ("conftest.py", "def pytest_sessionfinish(): rejected()"),
+        ("conftest.py", "def pytest_unconfigure(): rejected()"),
     ],
 )
 def test_an_error_outside_a_test(file: str, use: str, monkeypatch: pytest.MonkeyPatch) -> None:

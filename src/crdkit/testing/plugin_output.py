@@ -73,7 +73,7 @@ def finish_internal_error(representation: object) -> None:
     _hidden(representation, redactor_for_process(marks_base64=True))
 
 
-def check_start_error(error: Exception) -> None:
+def check_unreported_error(error: Exception) -> None:
     """Raise `pytest.UsageError` in place of an error that has a secret, since no hook sees it before it is printed."""
     text = "".join(traceback.format_exception(error))
     if (hidden := printable(text)) != text:

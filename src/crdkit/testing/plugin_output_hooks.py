@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import sys
 import warnings
-from collections.abc import Generator
+from collections.abc import Generator, Iterator
+from contextlib import contextmanager
 
 import pytest
 
@@ -45,13 +46,26 @@ def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest
 @pytest.hookimpl(wrapper=True)
 def pytest_load_initial_conftests() -> Generator[None]:
     """Let `plugin_output` see the error of a ``conftest.py`` that is imported before there are any reports."""
-    try:
+    with _unreported_errors():
         return (yield)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_cmdline_main() -> Generator[None, object, object]:
+    """Let `plugin_output` see an error that ends the process, such as one in ``pytest_sessionfinish``."""
+    with _unreported_errors():
+        return (yield)
+
+
+@contextmanager
+def _unreported_errors() -> Iterator[None]:
+    try:
+        yield
     except Exception as error:
         if may_have_server():
             from crdkit.testing import plugin_output
 
-            plugin_output.check_start_error(error)
+            plugin_output.check_unreported_error(error)
         raise
 
 

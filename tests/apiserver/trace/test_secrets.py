@@ -157,20 +157,26 @@ def test_a_file_whose_lines_begin_with_a_quote_is_hidden_in_json() -> None:
     assert PLACEHOLDER.sub("*", known(value).redactor().text(json.dumps(json.dumps(value)))) == r'"\"*\""'
 
 
+def annotation(name: str, text: str) -> str:
+    secret = {"metadata": {"annotations": {name: text}}, "data": {"ssh-key": base64.b64encode(b"rose").decode()}}
+    known().redactor().secret(secret)
+    return secret["metadata"]["annotations"][name]
+
+
+@pytest.mark.parametrize("text", ["yes", "40", "password,ssh-key", "0.0.14", "2027-01-05T10:00:00Z", "", "basic-auth"])
+def test_an_annotation_of_a_secret_stays_if_it_is_a_setting(text: str) -> None:
+    assert annotation("secret-generator.example.com/type", text) == text
+
+
 @pytest.mark.parametrize(
-    ("text", "is_shown"),
+    ("name", "text"),
     [
-        *((text, True) for text in ("yes", "40", "password,ssh-key", "0.0.14", "2027-01-05T10:00:00Z", "")),
-        *(
-            (text, False)
-            for text in ("correct-horse-battery", "postgres://app:hunter22@db/app", "hunter", "4711", "no")
-        ),
+        ("previous-password", "hunter"),
+        *(("note", text) for text in ("correct-horse-battery", "db://app:hunter@db", "hunter2", "4711", "rose-bush")),
     ],
 )
-def test_an_annotation_of_a_secret_stays_only_if_it_is_a_setting(text: str, is_shown: bool) -> None:
-    secret = {"metadata": {"annotations": {"a": text}}, "data": {"ssh-key": base64.b64encode(b"no").decode()}}
-    known().redactor().secret(secret)
-    assert (secret["metadata"]["annotations"]["a"] == text) == is_shown
+def test_any_other_annotation_of_a_secret_is_hidden(name: str, text: str) -> None:
+    assert PLACEHOLDER.fullmatch(annotation(name, text))
 
 
 def test_large_files_do_not_crowd_out_the_password_of_a_url(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -46,6 +46,11 @@ _LINE_VALUE: Final = re.compile(r"^(?:[\w .\t-]{0,100}+[=:][ \t]*+)?(\S++)[ \t\r
 _WORD: Final = re.compile(r"""[A-Za-z0-9+/]{60,}+=*+|[^\s"'=:,;&@/?<>(){}\[\]\\]{8,}+""")
 _CERTIFICATE: Final = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]*+")
 
+_SCALAR: Final = re.compile(r"(?i:true|false|yes|no)|\d{1,3}|v?\d{1,3}(?:\.\d{1,3}){2}|\d{4}-\d\d-\d\dT[\d:.+Z-]{8,24}")
+"""Matches a switch, a small number, a version or a time."""
+_TWO_WORDS: Final = re.compile(r"[A-Za-z][a-z]{1,11}(?:(?:[- ][a-z]|[A-Z])[a-z]{1,11})?")
+_SUSPECT_NAME: Final = re.compile(r"(?i:pass|pw|secret|token|key|auth|cred|pin|salt|hash|sum|prev|old|last|backup)")
+
 _API_VERSION: Final = re.compile(r"v\d(?:alpha|beta)\d")
 _RUN: Final = re.compile(r"[A-Za-z0-9]++")
 _SYLLABLE: Final = re.compile(r"[A-Z]?[a-z]++|[A-Z]+(?![a-z])|[0-9]++")
@@ -56,6 +61,14 @@ _UNPRONOUNCEABLE: Final = re.compile(r"[^aeiouy\W_A-Z0-9]{6}|[^AEIOUY\W_a-z0-9]{
 def is_password_key(key: str) -> bool:
     """Return whether the name of a setting says that its value is a password, as ``DB_PASSWORD`` does."""
     return _PASSWORD_KEY.search(key[-20:]) is not None
+
+
+def is_setting(name: str, text: str) -> bool:
+    """Return whether an annotation is evidently no password: a scalar, or one or two words under a harmless name."""
+    if _SCALAR.fullmatch(text):
+        return True
+    is_suspect = _SUSPECT_NAME.search(name.rpartition("/")[2]) or looks_generated(text)
+    return not is_suspect and _TWO_WORDS.fullmatch(text) is not None
 
 
 def looks_generated(text: str) -> bool:

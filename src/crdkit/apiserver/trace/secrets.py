@@ -52,10 +52,6 @@ _MAX_KEYS: Final = 1000
 _MAX_PARTS: Final = 200
 """How many passwords are taken from one value."""
 _MAX_ALL_PARTS: Final = 10_000
-_SETTING: Final = re.compile(
-    r"(?i:true|false|yes|no)|\d{1,3}|v?\d{1,3}(?:\.\d{1,3}){2}|\d{4}-\d\d-\d\dT[\d:.+Z-]{8,24}"
-)
-"""Matches a switch, a small number, a version or a time."""
 _MAX_CACHED_LENGTH: Final = 4096
 _KEY: Final = os.urandom(32)
 """The key of the hash in a placeholder. With it, a placeholder does not help to guess its value."""
@@ -218,6 +214,8 @@ class Redactor:
 
         An annotation can have a copy, a hash or an earlier password. It stays only if it is a setting or lists keys.
         """
+        from crdkit.apiserver.trace.passwords import is_setting
+
         data = mapping_at(obj, "data")
         copies = set()
         for name, value in data.items():
@@ -228,7 +226,7 @@ class Redactor:
         annotations = mapping_at(obj, "metadata", "annotations")
         keys = {"", *data, *map(bytes.decode, _COMMON_WORDS)}
         for name, text in annotations.items():
-            is_plain = _SETTING.fullmatch(text) or keys.issuperset(text.split(","))
+            is_plain = is_setting(name, text) or keys.issuperset(text.split(","))
             if not PLACEHOLDER.fullmatch(text) and (not is_plain or any(copy and copy in text for copy in copies)):
                 annotations[name] = _placeholder(text.encode(errors="replace"), self._style.has_digests)
 
@@ -289,6 +287,8 @@ class SecretValues:
         self._values: dict[_Value, bool] = {}
         """The values, and whether each has been added since `mark`."""
         self._pinned: set[_Value] = set()
+        self.has_additions = False
+        """Whether any value has been added since `mark`."""
         self._regroup()
 
     def publish(self) -> None:
@@ -301,6 +301,7 @@ class SecretValues:
         """Let `forget_earlier` forget the values that are known now, unless they are added again or were `pinned`."""
         with _lock:
             self._values = {value: value in self._pinned for value in self._values}
+            self.has_additions = False
 
     def forget_earlier(self) -> None:
         """Forget the values of Secrets that have not been added since `mark`."""
@@ -357,7 +358,7 @@ class SecretValues:
     def _add(self, value: _Value) -> None:
         with _lock:
             is_new = value not in self._values
-            self._values[value] = True
+            self._values[value] = self.has_additions = True
             if _is_pinning.is_set():
                 self._pinned.add(value)
             if not is_new:

@@ -118,10 +118,12 @@ class Trace:
         for kept in setup:
             self._keep(kept.entry)
         self._archive.omitted += omitted + sum(kept.repeats for kept in setup)
-        if self._test_number is None:  # Otherwise, the test's log and its error may have the values of earlier Secrets.
-            self.secrets.mark()
-        self.secrets.forget_earlier()
+        # A reset can end a test whose error is yet to be printed. So only the values before that test are forgotten.
+        if self._test_number is not None or self.secrets.has_additions:
+            self.secrets.forget_earlier()
         self._add_secrets(cache)
+        if self._test_number is None:
+            self.secrets.mark()
         self.add(Note(Category.RESET, "the server was reset"))
 
     def _add_secrets(self, cache: Cache) -> None:
