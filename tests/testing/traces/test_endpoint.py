@@ -72,6 +72,24 @@ def test_retry_for_an_earlier_object_counts_only_if_the_test_uses_that(
     assert "no rejected request" not in text
 
 
+def test_a_repeated_403_for_an_object_that_was_never_created_is_shown(http: httpx2.Client) -> None:
+    headers = {"Impersonate-User": "system:serviceaccount:a:b", "Content-Type": "application/apply-patch+yaml"}
+    for _ in ("earlier test", "this test"):
+        http.get("/version")
+        since = time.time()
+        http.patch(f"{KITES}/a?fieldManager=operator", json=kite(), headers=headers)
+    assert "403 patch " in http.get("/crdkit/summary", params={"since": since}).text
+
+
+def test_a_read_by_the_operator_is_no_use_by_the_test(server: Server, http: httpx2.Client) -> None:
+    server.apply(kite())
+    for _ in ("earlier test", "this test"):
+        http.get("/version")
+        since = time.time()
+        http.get(f"{KITES}/a", headers={"Impersonate-User": "system:serviceaccount:a:b"})
+    assert "403" not in http.get("/crdkit/summary", params={"since": since}).text.partition("Trace:")[0]
+
+
 def test_another_rejection_for_a_shared_object_is_no_retry(server: Server, http: httpx2.Client) -> None:
     server.apply(kite())
     http.patch(f"{KITES}/a", json={"spec": {"lines": "two"}}, headers=MERGE)

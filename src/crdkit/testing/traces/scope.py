@@ -16,6 +16,7 @@ from crdkit.apiserver.storage.types import Entry
 from crdkit.apiserver.trace.entries import AnyEntry, ChangeEntry, Delivery, RequestEntry, Subject
 from crdkit.apiserver.trace.retention import Kept
 from crdkit.apiserver.trace.trace import DELIVERY_SECONDS, Excerpt, Trace
+from crdkit.testing.traces.facts import SERVICE_ACCOUNT
 
 
 class Scope(NamedTuple):
@@ -58,9 +59,10 @@ class Scope(NamedTuple):
             return not used.includes(used.referred([involved], string_at(involved, "namespace")))
         if not isinstance(entry, RequestEntry) or entry.code < 400 or trace.first_rejection(entry) >= self.since:
             return False
-        owners = _sent_owners(entry)
-        has_object = bool(owners or entry.info.name)  # Without an owner, nothing says whom a create is for.
-        return has_object and not used.includes([used.named(entry), *used.referred(owners, entry.info.namespace)])
+        target, owners = used.named(entry), _sent_owners(entry)
+        # Only its owner says whom a new object is for, and the body of a forbidden request is not read.
+        has_object = bool(owners or (entry.info.name and (entry.code == 404 or used.stored(target))))
+        return has_object and not used.includes([target, *used.referred(owners, entry.info.namespace)])
 
 
 class _Target(NamedTuple):
@@ -104,13 +106,19 @@ class _Used:
         info = request.info
         return _Target(self._registry.find(info.group, info.version, info.resource), info.namespace, request.name)
 
+    def stored(self, target: _Target) -> Entry | None:
+        """Return an object as it is now, or as it was when the test deleted it."""
+        if target.resource is None or not target.resource.info.prefix:
+            return None
+        key = target.resource.info.key(target.namespace, target.name)
+        return readable_entry(self._registry, key) or self._deleted.get(key)
+
     def _owners_of(self, target: _Target) -> list[_Target]:
-        if target not in self._owners and target.resource and target.resource.info.prefix:
-            key = target.resource.info.key(target.namespace, target.name)
-            entry = readable_entry(self._registry, key) or self._deleted.get(key)
+        if target not in self._owners:
+            entry = self.stored(target)
             references = items_at(json.decode(entry.value), "metadata", "ownerReferences") if entry else ()
             self._owners[target] = list(self.referred(references, target.namespace))
-        return self._owners.get(target, [])
+        return self._owners[target]
 
 
 def readable_entry(registry: Registry, key: str) -> Entry | None:
@@ -121,7 +129,8 @@ def readable_entry(registry: Registry, key: str) -> Entry | None:
 
 def _uses_object(request: RequestEntry) -> bool:
     is_edit = request.changed and request.info.subresource != "status"
-    return bool(request.name) and (request.info.verb == "get" or is_edit)
+    is_operator = request.user.startswith(SERVICE_ACCOUNT)
+    return bool(request.name) and not is_operator and (request.info.verb == "get" or is_edit)
 
 
 def _sent_owners(request: RequestEntry) -> Sequence[Json]:
