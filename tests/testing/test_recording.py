@@ -67,11 +67,14 @@ def test_detects_a_hot_loop(server: Server, http: httpx2.Client) -> None:
 
 
 @pytest.mark.slow
-def test_detects_a_loop_that_is_slower_than_the_quiet_time(server: Server, http: httpx2.Client) -> None:
+def test_detects_a_loop_that_is_slower_than_the_quiet_time(
+    server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
     with writing(http, 1):
         server.clear_requests()
+        monkeypatch.setattr(server, "timeout", 0)
         with pytest.raises(WaitTimeout, match="clients kept writing"):
-            server.wait_until_idle(0.05, timeout=0)
+            server.wait_until_idle(0.05)
 
 
 @pytest.mark.slow
@@ -79,7 +82,7 @@ def test_a_given_timeout_ends_the_wait_for_a_loop(server: Server, http: httpx2.C
     for pause in (0, 0.3, 0.3):
         time.sleep(pause)
         http.post(KITES, json=kite())
-    with pytest.raises(WaitTimeout, match="without a pause of"):
+    with pytest.raises(WaitTimeout, match="Pass a longer timeout"):
         server.wait_until_idle(0.01, timeout=0)
     server.wait_until_idle(0.01)
 

@@ -162,6 +162,7 @@ class RecordingClient(Client):
             writes = counted(self._backend.call(trace.requests))
             if len(writes) != seen:
                 if seen is not None and time.monotonic() > deadline:
+                    problem = f"clients kept writing, without a pause of {max(quiet, due - last_write):.3g}s"
                     break
                 seen, last_write = len(writes), time.monotonic()
                 # The requests that a test has cleared show a loop too.
@@ -172,14 +173,16 @@ class RecordingClient(Client):
                     self._loop_free_time = time.time()
                 return
             elif has_limit and time.monotonic() >= max(last_write + quiet, deadline):
+                problem = (
+                    f"a client has rewritten an object at intervals, and may again within {due - last_write:.3g}s. "
+                )
+                problem += "Pass a longer timeout or none, or narrow the writes that count"
                 break
             time.sleep(waiting.POLL_SECONDS)
         self._record(Wait(_most_written(writes, start), "for clients to stop writing", start, has_failed=True))
         frequent = Counter(repr(_public(write)) for write in writes).most_common(_SHOWN_WRITES)
         lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
-        raise WaitTimeout(
-            "\n  ".join([f"clients kept writing, without a pause of {max(quiet, due - last_write):.3g}s", *lines])
-        )
+        raise WaitTimeout("\n  ".join([problem, *lines]))
 
     def minimal_role(self, *, user: str | None = None, name: str = "operator", cluster_wide: bool = False) -> str:
         """Return YAML for the smallest ClusterRole and Roles that would allow the requests that clients have sent.

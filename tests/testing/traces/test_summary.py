@@ -215,6 +215,16 @@ def test_finalizer_from_before_the_test_names_its_field_manager() -> None:
         assert facts(server, "finalizer")[0].endswith("whose field manager is crdkit-testing")
 
 
+def test_finalizer_from_admission_is_not_credited_to_the_client(server: Server) -> None:
+    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    server.apply({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "a"}, "spec": spec})
+    volumes = [{"name": "a", "persistentVolumeClaim": {"claimName": "a"}}]
+    pod = {"nodeName": "a", "containers": [{"name": "a", "image": "a"}], "volumes": volumes}
+    server.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": pod})
+    server.delete("PersistentVolumeClaim", "a")
+    assert "pvc-protection, added while the server handled the " in facts(server, "finalizer")[0]
+
+
 def test_loop_does_not_push_out_the_rejection_before_it(
     server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -186,6 +186,13 @@ def test_list_with_which_a_watch_begins_is_no_wait(trace: SectionBuilder) -> Non
     assert not [line for line in trace.summary() if line.startswith("Read last")]
 
 
+def test_read_with_which_kubectl_wait_begins_can_be_the_last(trace: SectionBuilder) -> None:
+    trace.request(0, "get", name="earlier")
+    trace.request(1, "get")
+    trace.request(1.01, "watch")
+    assert trace.summary()[1].endswith(" default/a: the last read by suite")
+
+
 def test_retries_with_a_backoff_are_no_wait(trace: SectionBuilder) -> None:
     for attempt in range(10):
         trace.request(0.005 * 2**attempt, "get", 404)

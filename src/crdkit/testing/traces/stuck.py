@@ -52,7 +52,7 @@ def terminating(index: Index) -> Iterator[Finding]:
             text = f"at {index.section.ending}, its deletion had waited{duration} for the finalizer {finalizer}"
             additions = (change for change in latest_first if finalizer not in _finalizers(change.previous))
             if addition := next(additions, None):
-                text += f", added by {program_of(addition)} ({action_of(addition) or 'write'})"
+                text += f", added {_how_added(finalizer, addition)}"
             elif manager := _manager_of(finalizer, last.object):
                 text += f", whose field manager is {manager}"
             describe = partial(describe_subjects, text)
@@ -61,8 +61,15 @@ def terminating(index: Index) -> Iterator[Finding]:
             yield Finding(line, index.name_of(last), "finalizer", cause, describe, is_routine=is_recent, until=end)
 
 
+def _how_added(finalizer: str, addition: ChangeLine) -> str:
+    """Name the write that added a finalizer. One without a field manager may come from admission or the server."""
+    program, action = program_of(addition), action_of(addition) or "write"
+    is_own = _manager_of(finalizer, addition.object)
+    return f"by {program} ({action})" if is_own else f"while the server handled the {action} by {program}"
+
+
 def _manager_of(finalizer: str, obj: JsonObject) -> str:
-    """Return the field manager of a finalizer that is older than the trace, or the empty string."""
+    """Return the field manager of a finalizer, or the empty string."""
     for entry in items_at(obj, "metadata", "managedFields"):
         if f'v:"{finalizer}"' in mapping_at(entry, "fieldsV1", "f:metadata", "f:finalizers"):
             return string_at(entry, "manager")

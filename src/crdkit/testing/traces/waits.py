@@ -103,6 +103,8 @@ class Clients:
         all_reads = sorted([*by_verb.get("get", ()), *by_verb.get("list", ())], key=TIME)
         series = grouped(_without_lookups_of_namespaces(all_reads), _reader_and_target)
         self._series = [own for reads in series.values() if (own := self._without_starts_of_watches(reads))]
+        # The read with which kubectl wait begins is no part of a poll, but it can be the last read.
+        self._last_named = [reads[-1] for reads in series.values() if reads[-1].verb == "get"]
 
     def waits(self) -> Iterator[Period]:
         """Yield the wait methods that have failed, the watches of one object, and the polls that got no result."""
@@ -118,7 +120,7 @@ class Clients:
 
     def last_reads(self) -> list[Period]:
         """Return the last read of the test's own methods, and that of another client if it came later."""
-        reads: list[Request | Wait] = [reads[-1] for reads in self._series]
+        reads: list[Request | Wait] = [*(reads[-1] for reads in self._series), *self._last_named]
         reads += (wait for wait in self._index.section.waits if wait.verb)
         by_test = grouped(sorted(reads, key=TIME), lambda read: _client_of(read)[1] == Origin.TEST)
         found = [by_test[is_test][-1] for is_test in (True, False) if is_test in by_test]
