@@ -8,15 +8,16 @@
 
   <!-- Maven has no lock file. It selects the same libraries in every build, as long as no version is a range. -->
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <fabric8.version>7.6.1</fabric8.version>
-    <junit.version>5.13.4</junit.version>
-    <slf4j.version>2.0.17</slf4j.version>
-    <compiler-plugin.version>3.14.1</compiler-plugin.version>
-    <dependency-plugin.version>3.8.1</dependency-plugin.version>
-    <resources-plugin.version>3.3.1</resources-plugin.version>
-    <surefire-plugin.version>3.5.4</surefire-plugin.version>
+    <fabric8.version>8.0.0</fabric8.version>
+    <kube-api-test.version>7.6.1</kube-api-test.version>
+    <junit.version>6.1.3</junit.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <compiler-plugin.version>3.16.0</compiler-plugin.version>
+    <dependency-plugin.version>3.11.0</dependency-plugin.version>
+    <resources-plugin.version>3.5.0</resources-plugin.version>
+    <surefire-plugin.version>3.6.1</surefire-plugin.version>
   </properties>
 
   <dependencies>
@@ -34,7 +35,7 @@
     <dependency>
       <groupId>io.fabric8</groupId>
       <artifactId>kube-api-test</artifactId>
-      <version>${fabric8.version}</version>
+      <version>${kube-api-test.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

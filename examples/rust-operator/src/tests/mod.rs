@@ -71,7 +71,7 @@ async fn creates_deployment_and_service() {
 
     let (deployment, service) = deploy(&apis).await;
 
-    let spec = deployment.spec.unwrap();
+    let spec = deployment.spec;
     assert_eq!(spec.replicas, Some(2), "the default in the CRD");
     assert_eq!(service.spec.unwrap().selector, spec.template.metadata.unwrap().labels);
 }
@@ -84,7 +84,7 @@ async fn reverts_manual_changes() {
     let patch = Patch::Merge(json!({"spec": {"replicas": 9}}));
     apis.deployments.patch(NAME, &PatchParams::default(), &patch).await.unwrap();
 
-    let replicas = |deployment: Option<&Deployment>| deployment?.spec.as_ref()?.replicas;
+    let replicas = |deployment: Option<&Deployment>| deployment?.spec.replicas;
     wait_for(&apis.deployments, |deployment: Option<&Deployment>| replicas(deployment) == Some(2)).await;
 }
 
