@@ -1,4 +1,4 @@
-# Requires Python 3.11 or newer and make. Everything else is installed into .venv.
+# Requires Python 3.14 or newer and make. Everything else is installed into .venv.
 VENV   := .venv
 BIN    := $(VENV)/bin
 STAMP  := $(VENV)/.installed
@@ -18,6 +18,8 @@ KUBE   ?= 1.38.0-rc.0
 SHARED ?= ../shared
 TOOLS  ?= $(CURDIR)/.tools
 export PATH := $(TOOLS)/bin:$(PATH)
+# The Go example and Kubernetes can need a newer Go than the one that make tools installs.
+export GOTOOLCHAIN ?= auto
 
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/explore tests/soak tests/test_benchmarks.py
@@ -72,12 +74,12 @@ coverage: $(STAMP) ## Run the tests and write a coverage report to htmlcov/
 	$(BIN)/$(PYTEST) --ignore=tests/soak --timeout 900 --cov --cov-report=term --cov-report=html
 
 test-lowest: $(STAMP) ## Run the unit tests on the oldest dependency versions that pyproject.toml allows
-	$(BIN)/uv venv --quiet --clear --python 3.11 .venv-lowest
+	$(BIN)/uv venv --quiet --clear --python $(BIN)/python .venv-lowest
 	$(BIN)/uv pip install --quiet --python .venv-lowest --resolution lowest-direct --editable '.[$(EXTRAS)]' --group test
 	.venv-lowest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
-test-newest: $(STAMP) ## Run the quick tests on the newest dependency versions; a deprecation warning is an error
-	$(BIN)/uv venv --quiet --clear --python $(BIN)/python .venv-newest
+test-newest: $(STAMP) ## Run the quick tests on the newest dependency versions; choose the interpreter with NEWEST=python3.15
+	$(BIN)/uv venv --quiet --clear --python $(or $(NEWEST),$(BIN)/python) .venv-newest
 	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[$(EXTRAS)]' --group test
 	.venv-newest/bin/$(PYTEST) -q -n 2 -m 'not slow' $(addprefix --ignore=,$(INTEGRATION))
 
@@ -132,7 +134,7 @@ dist: $(STAMP) ## Build the sdist, build the wheel from it, and check both
 	$(BIN)/uv tool run --quiet --from 'twine>=6.1' twine check --strict dist/*
 	$(BIN)/python scripts/check_dist.py
 
-smoke: dist ## Test the wheel in a clean environment; choose interpreters with PYTHONS="python3.11 python3.14"
+smoke: dist ## Test the wheel in a clean environment; choose interpreters with PYTHONS="python3.14 python3.15"
 	for python in $(or $(PYTHONS),$(BIN)/python); do "$$python" scripts/smoke_test.py || exit; done
 
 test-wine: dist ## Test the wheel on Python for Windows, under Wine; needs micromamba
@@ -140,20 +142,18 @@ test-wine: dist ## Test the wheel on Python for Windows, under Wine; needs micro
 
 check-macos: $(STAMP) ## Check the types as on macOS, and that all dependencies have wheels for Apple silicon
 	$(BIN)/mypy --platform darwin --cache-dir .mypy_cache/darwin
-	for python in 3.11 3.14; do \
-		$(BIN)/uv pip compile --quiet pyproject.toml --all-extras --only-binary :all: \
-			--python-platform aarch64-apple-darwin --python-version $$python >/dev/null || exit; \
-	done
+	$(BIN)/uv pip compile --quiet pyproject.toml --all-extras --only-binary :all: \
+		--python-platform aarch64-apple-darwin --python-version 3.14 >/dev/null
 
 lock: $(BIN)/python ## Update the lock files after changing dependencies in pyproject.toml
 	$(PIP) --constraint $(LOCK) uv
-	$(BIN)/uv pip compile --quiet --universal --python-version 3.11 --no-annotate --custom-compile-command 'make lock' \
+	$(BIN)/uv pip compile --quiet --universal --python-version 3.14 --no-annotate --custom-compile-command 'make lock' \
 		pyproject.toml --all-extras --group dev --group clients --group coverage --group docs --output-file $(LOCK)
-	$(BIN)/uv pip compile --quiet --universal --python-version 3.13 --no-annotate --custom-compile-command 'make lock' \
+	$(BIN)/uv pip compile --quiet --universal --python-version 3.14 --no-annotate --custom-compile-command 'make lock' \
 		pyproject.toml --group build --constraint $(LOCK) --output-file requirements-action.lock
 
 clean: ## Remove virtual environments and caches
-	rm -rf $(VENV) .venv-ci .venv-lowest .venv-newest .tools build dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
+	rm -rf $(VENV) .venv-lowest .venv-newest .tools build dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
 
 console/node_modules: console/package-lock.json
 	cd console && npm ci --no-audit --no-fund

@@ -1,7 +1,5 @@
 """Run the benchmarks and print each result next to its goal."""
 
-from __future__ import annotations
-
 import argparse
 import json
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Reads of custom resources that need a conversion webhook, beside reads that do not."""
 
-from __future__ import annotations
-
 import base64
 import json
 import ssl
@@ -13,10 +11,9 @@ from contextlib import closing, contextmanager
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, override
 
 import psutil
-from typing_extensions import override
 
 from benchmarks import parcels
 from benchmarks.results import Row

@@ -1,7 +1,5 @@
 """Time of ``crdkit explore`` on the kopf example and on a Go operator, and how well two jobs use two CPUs."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """An extension API server that does almost no work, so that a benchmark measures the proxy in front of it."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import sys

@@ -1,7 +1,5 @@
 """Validation time of the Gateway API CRDs, which ``make tools`` downloads."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from typing import Any, Final

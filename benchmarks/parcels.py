@@ -3,8 +3,6 @@
 The schema has nested objects, map and set lists, defaults, patterns, formats, enums and transition rules.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from functools import cache

@@ -1,7 +1,5 @@
 """Time to start the example operator from its chart: with ``crdkit run --exec``, and before each test."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import shutil

@@ -1,7 +1,5 @@
 """Measure requests to an extension API server through crdkit and kube-apiserver, and the memory of a long watch."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import statistics

@@ -1,7 +1,5 @@
 """CPU time of ``crdkit validate`` on a repository: with an empty cache, a second time, and on a pull request."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Benchmark results, and a timer for short functions."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import dataclass

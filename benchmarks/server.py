@@ -1,7 +1,5 @@
 """Run the server under measurement as a subprocess."""
 
-from __future__ import annotations
-
 import atexit
 import http.client
 import json

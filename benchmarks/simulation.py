@@ -1,7 +1,5 @@
 """The time until a Deployment is ready in a simulated cluster, and the time to advance its clock."""
 
-from __future__ import annotations
-
 import statistics
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Start-up time, time from CRD to first custom resource, import time and idle memory."""
 
-from __future__ import annotations
-
 import statistics
 import subprocess
 import sys

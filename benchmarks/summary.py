@@ -1,7 +1,5 @@
 """The CPU time for reading and summarizing a trace of 50 MB, for the kinds of line that large traces consist of."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterator

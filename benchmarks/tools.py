@@ -1,7 +1,5 @@
 """Timings of offline validation and of the in-process test server."""
 
-from __future__ import annotations
-
 import os
 import statistics
 import subprocess

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Check the contents and sizes of the wheel and the sdist in dist/. Run this in the root of a git checkout."""
 
-from __future__ import annotations
-
 import argparse
 import re
 import subprocess

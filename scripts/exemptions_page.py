@@ -1,7 +1,5 @@
 """Writes the reference page on exemptions from their table: ``python -m scripts.exemptions_page``."""
 
-from __future__ import annotations
-
 from crdkit.explore.verdicts.exemptions import EXEMPTIONS
 from scripts.support import ROOT
 

@@ -6,8 +6,6 @@ describes. Kubernetes generates its OpenAPI and protobuf definitions from the st
 types, so those are all that this script needs. It relies on the sources being formatted by gofmt.
 """
 
-from __future__ import annotations
-
 import argparse
 import gzip
 import json

@@ -5,8 +5,6 @@ The input is what extract_kubernetes.py wrote to scripts/data for each supported
 docs/development/adding-a-kind.md describes the output.
 """
 
-from __future__ import annotations
-
 import argparse
 import gzip
 import json

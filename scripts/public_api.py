@@ -3,8 +3,6 @@
 ``tests/stability`` compares them with the code. Before you change a stable part, read ``docs/stability.md``.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import json

@@ -4,8 +4,6 @@
 dryRun=All and fieldValidation=Warn.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import sys

@@ -4,8 +4,6 @@
 The environment uses the interpreter that runs this script, and the newest dependencies, as a user's would.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

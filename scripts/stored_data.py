@@ -5,8 +5,6 @@ Usage: python -m scripts.stored_data sqlite|etcd CHECKOUT PREFIX
 Each store comes with ``PREFIX.responses.json``, which has what that crdkit responded for each of its objects.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sqlite3

@@ -1,7 +1,5 @@
 """Shared fixtures and Hypothesis profiles. Property tests are random locally and deterministic in CI."""
 
-from __future__ import annotations
-
 import gc
 import os
 import re

@@ -1,7 +1,5 @@
 """Run each benchmark briefly to check that it works. The results are not compared with their goals."""
 
-from __future__ import annotations
-
 import asyncio
 import xml.etree.ElementTree as ET
 

@@ -1,7 +1,5 @@
 """No test imports another, and the helpers that several modules share are in tests/support."""
 
-from __future__ import annotations
-
 import grimp
 import pytest
 

@@ -22,11 +22,9 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {python: "3.11", make: test COVERAGE=build/coverage.txt}
-          - {python: "3.11", make: test-lowest}
-          - {python: "3.12", make: test}
-          - {python: "3.13", make: test}
-          - {python: "3.14", make: test}
+          - {python: "3.14", make: test COVERAGE=build/coverage.txt}
+          - {python: "3.14", make: test-lowest}
+          - {python: "3.15", make: test}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -43,7 +41,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.14"]
+        python: ["3.14", "3.15"]
         tests:
           - tests/compat tests/differential
           - tests/docs tests/explore
@@ -61,6 +59,7 @@ jobs:
         with:
           go-version-file: examples/go-operator/go.mod
           cache-dependency-path: examples/go-operator/go.sum
+      - run: rustup update stable
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -79,7 +78,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.14"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -94,7 +93,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.14"
       - run: make check-macos dist
       - name: Check the tag against the version and the changelog
         if: github.ref_type == 'tag'
@@ -113,7 +112,9 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        python: ["3.11", "3.14"]
+        python: ["3.14"]
+        include:
+          - {os: ubuntu-latest, python: "3.15"}
     steps:
       - uses: actions/checkout@v6
         with:

@@ -8,9 +8,6 @@ on:
 permissions:
   contents: read
 
-env:
-  GOTOOLCHAIN: auto  # A release of Kubernetes can need a newer Go than the one that make tools installs.
-
 jobs:
   check:
     runs-on: ubuntu-24.04
@@ -19,12 +16,12 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {python: "3.14", make: test-newest}
-          - {python: "3.11", make: tools compat}
-          - {python: "3.11", make: conformance}
-          - {python: "3.11", make: differential}
-          - {python: "3.11", make: fuzz}
-          - {python: "3.11", make: soak}
+          - {python: "3.15", make: test-newest}
+          - {python: "3.14", make: tools compat}
+          - {python: "3.14", make: conformance}
+          - {python: "3.14", make: differential}
+          - {python: "3.14", make: fuzz}
+          - {python: "3.14", make: soak}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -49,7 +46,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.14"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -3,8 +3,6 @@
 The other server must be new and disposable: the workload leaves its CRDs and objects there.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import shlex

@@ -3,8 +3,6 @@
 A request has TLS, uvicorn, parsing and writing JSON, and one durable SQLite commit of its own.
 """
 
-from __future__ import annotations
-
 import socket
 import sqlite3
 import subprocess

@@ -1,7 +1,5 @@
 """The CRDs and objects of the workloads. No two have the same schema or spec."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from benchmarks import parcels

@@ -1,7 +1,5 @@
 """Formats results as a Markdown table and as an SVG bar chart."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from html import escape
 from statistics import geometric_mean

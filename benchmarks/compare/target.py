@@ -1,7 +1,5 @@
 """A server under load: its connections, and the CPU time and memory of its processes."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Sequence

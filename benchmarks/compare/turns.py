@@ -1,7 +1,5 @@
 """Runs a workload on several servers in alternating batches, so that changes in machine load affect them equally."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The workloads: the life cycle of an operator's objects, and the same requests on a small and a large store."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Replay every case, and print a score for each area and version. Exit with 1 if a result is unexpected."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 

@@ -1,7 +1,5 @@
 """The areas of the recorded cases, and how a server is set up for each."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final

@@ -1,7 +1,5 @@
 """Records the RBAC, flow control and priority objects that kube-apiserver creates, for crdkit to start with."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import closing

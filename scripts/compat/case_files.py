@@ -1,7 +1,5 @@
 """Reads cases from ``AREA/TOPIC.yaml``, and reads and writes their recordings in ``AREA/TOPIC.expect.json``."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Collection, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Normalizes the parts of responses that vary between runs, and compares the results with recordings."""
 
-from __future__ import annotations
-
 import copy
 import difflib
 import itertools

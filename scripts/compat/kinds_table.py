@@ -1,7 +1,5 @@
 """Derives from the strategies what crdkit implements for each built-in kind."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -3,8 +3,6 @@
 After changing the list, run ``make compat-tables``.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -4,8 +4,6 @@ The results replace those of other patch releases of the same version. What has 
 release is skipped, so the same command continues an interrupted recording, and adds new cases.
 """
 
-from __future__ import annotations
-
 import argparse
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Replay the kube-apiserver recordings against crdkit and compare the results with the known failures."""
 
-from __future__ import annotations
-
 import atexit
 import json
 import tempfile

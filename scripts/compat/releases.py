@@ -1,7 +1,5 @@
 """Keeps the patch release from which each part of a version was recorded, in ``tests/compat/releases.json``."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection
 from typing import Final

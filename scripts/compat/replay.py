@@ -30,8 +30,6 @@ not recorded for older versions.
 See webhooks.py for ${WEBHOOK}, ${CA_BUNDLE} and ${OTHER_CA}.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -1,7 +1,5 @@
 """Runs the steps of cases against an API server. ``replay.py`` describes the format of a step."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -1,7 +1,5 @@
 """Write the scores, the failing cases and the built-in kinds into their pages in docs/reference."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path

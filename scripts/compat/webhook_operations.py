@@ -11,8 +11,6 @@ In an argument, ``~1`` stands for "/", ``~0`` for "~", and "-" for an omitted or
 and a ``value`` is parsed as JSON if possible.
 """
 
-from __future__ import annotations
-
 import base64
 import copy
 import inspect

@@ -6,8 +6,6 @@ Cases refer to its URL as ``${WEBHOOK}``, to its CA bundle as ``${CA_BUNDLE}``, 
 Set WEBHOOK_LOG=1 to log requests. Running this file starts the server alone and prints the three variables.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -1,7 +1,5 @@
 """The specs that crdkit does not pass, including some that are not conformance specs."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _EXPIRATION: Final = "Projected PodCertificate MaxExpirationSeconds validations should issue certificate with"

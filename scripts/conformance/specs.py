@@ -1,7 +1,5 @@
 """Selects specs from the list that e2e.test prints, and evaluates their results."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Downloads the Go modules of a Kubernetes release, and builds programs that depend on them."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

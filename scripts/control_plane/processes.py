@@ -1,7 +1,5 @@
 """Runs a disposable control plane on free ports of the loopback interface."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterator

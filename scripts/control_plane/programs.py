@@ -1,7 +1,5 @@
 """Provides the programs of a release's control plane and tests, from the cache or conda-forge, or builds them."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

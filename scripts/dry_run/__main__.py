@@ -4,8 +4,6 @@ The cluster is a real kube-apiserver: the release in KUBE_RELEASE, or else the o
 or a file or directory of manifests.
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """Takes manifests and charts through an installation and an update on a real server, as different users."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections.abc import Iterable, Sequence

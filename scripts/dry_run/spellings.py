@@ -4,8 +4,6 @@ Nothing here knows how a spelling is read. Many have another value than the inte
 decides which. Each choice is one on which YAML parsers, or the programs around them, are known to disagree.
 """
 
-from __future__ import annotations
-
 import codecs
 import json
 from collections.abc import Callable, Iterator, Mapping

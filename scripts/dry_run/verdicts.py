@@ -1,7 +1,5 @@
 """Asks ``crdkit validate --against cluster:`` and kubectl or Helm about the same files, and compares the verdicts."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

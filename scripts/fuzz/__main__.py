@@ -1,7 +1,5 @@
 """Fuzz a server for a bounded time. Exit with 1 on a traceback, a stall or a memory leak."""
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

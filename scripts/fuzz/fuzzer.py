@@ -1,7 +1,5 @@
 """Replay of recorded conversations with mutated requests."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Random mutations of requests, including the schemas and CEL expressions in their bodies."""
 
-from __future__ import annotations
-
 import copy
 import json
 import re

@@ -1,7 +1,5 @@
 """The server process under test, and the checks for tracebacks, stalls and leaks."""
 
-from __future__ import annotations
-
 import http.client
 import string
 import tempfile

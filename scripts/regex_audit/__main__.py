@@ -1,13 +1,10 @@
-"""Print each pattern that is slow, is not portable or cannot be determined, and exit with status 1 if there is one."""
-
-from __future__ import annotations
+"""Print each pattern that is slow or cannot be determined, and exit with status 1 if there is one."""
 
 import sys
 from pathlib import Path
 
 from scripts.regex_audit.attacks import find_slow_input
 from scripts.regex_audit.discovery import discover
-from scripts.regex_audit.portability import has_unsafe_possessive_group
 
 
 def main(package: Path) -> int:
@@ -17,8 +14,6 @@ def main(package: Path) -> int:
         if not site.patterns:
             problems.append(f"{site.location}: the pattern is built at run time; make it a constant or use RE2")
         for pattern in site.patterns:
-            if has_unsafe_possessive_group(pattern):
-                problems.append(f"{site.location}: write (?>...)*+, because (?:...)*+ is broken before Python 3.11.5")
             for method in sorted(site.methods):
                 if attack := find_slow_input(pattern, method):
                     problems.append(f"{site.location}: {method} is slow on {attack}")

@@ -1,7 +1,5 @@
 """Derive long, repetitive inputs from a pattern's syntax tree and match them under a limit on CPU time."""
 
-from __future__ import annotations
-
 import re
 import signal
 from collections.abc import Iterator

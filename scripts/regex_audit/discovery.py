@@ -1,7 +1,5 @@
 """Find every call to the `re` module in a package, with its patterns and the way they are matched."""
 
-from __future__ import annotations
-
 import ast
 import importlib
 import inspect

@@ -1,7 +1,5 @@
 """A certificate authority for the servers of webhooks."""
 
-from __future__ import annotations
-
 import base64
 import ipaddress
 import ssl

@@ -1,7 +1,5 @@
 """The HTTP client of the scripts and the tests."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import ssl
@@ -79,7 +77,7 @@ class Client:
         """Send a request, and decode the body of the response. Retry once, since a server closes idle connections."""
         try:
             response = self.send(method, path, body, headers)
-        except (ConnectionError, ssl.SSLEOFError):
+        except ConnectionError, ssl.SSLEOFError:
             response = self.send(method, path, body, headers)
         return response._replace(body=self.decode(response.body))
 

@@ -1,7 +1,5 @@
 """Build simple CRDs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"

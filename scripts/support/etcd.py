@@ -1,7 +1,5 @@
 """Throwaway etcd servers on free ports."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

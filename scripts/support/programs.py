@@ -3,8 +3,6 @@
 Further versions of kubectl and Helm are named like ``kubectl-1.33`` or ``helm-3``.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil
@@ -25,7 +23,7 @@ def version_of(program: str, *arguments: str) -> Version:
     """Return the major and minor version that a program prints, or (0, 0) if it is missing or fails."""
     try:
         output = subprocess.run([program, *arguments], capture_output=True, check=True).stdout
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return (0, 0)
     match = re.search(rb"(\d+)\.(\d+)", output)
     return (int(match[1]), int(match[2])) if match else (0, 0)

@@ -1,7 +1,5 @@
 """Run ``crdkit serve`` as a subprocess."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

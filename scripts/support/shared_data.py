@@ -1,7 +1,5 @@
 """The directories of other projects' files, which are not part of the repository. Tests are skipped without them."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final

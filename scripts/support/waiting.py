@@ -1,7 +1,5 @@
 """Poll for a condition instead of sleeping for a fixed time."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import time

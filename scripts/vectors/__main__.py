@@ -1,7 +1,5 @@
 """Run the test vectors in a directory: ``python -m scripts.vectors DIR [--kube 1.33] [--only ID] [-v]``."""
 
-from __future__ import annotations
-
 import argparse
 from collections import Counter
 from pathlib import Path

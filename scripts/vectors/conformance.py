@@ -1,7 +1,5 @@
 """Reads the expressions of CEL's conformance suite, which ``make tools`` downloads."""
 
-from __future__ import annotations
-
 import codecs
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Evaluates test vectors and compares the results with kube-apiserver's."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

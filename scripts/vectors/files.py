@@ -1,7 +1,5 @@
 """Reads and writes the files of test vectors, in which Kubernetes versions with the same result share it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path

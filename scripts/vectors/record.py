@@ -1,7 +1,5 @@
 """Records the results of the test vectors, with a Go program that links the packages of a Kubernetes release."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Runs the test vectors for validation rules: CRD validation errors, and the results for custom resources."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any

@@ -1,7 +1,5 @@
 """The encoding of CEL values in test vectors: ``{"t": type, "v": value}``."""
 
-from __future__ import annotations
-
 import base64
 import json
 import math

@@ -1,7 +1,5 @@
 """The fixtures of a test server and its client."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

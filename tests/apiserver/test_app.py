@@ -1,7 +1,5 @@
 """The order of the handler chain and the common response headers, tested over HTTP."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

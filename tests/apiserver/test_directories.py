@@ -1,7 +1,5 @@
 """Default directories and private files."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A slow request must not block other clients."""
 
-from __future__ import annotations
-
 import threading
 
 import pytest

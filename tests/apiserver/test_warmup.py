@@ -1,7 +1,5 @@
 """The warm-up after start-up."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

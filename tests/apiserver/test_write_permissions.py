@@ -1,7 +1,5 @@
 """Permissions that depend on the content of a write are checked for every verb that can make that write."""
 
-from __future__ import annotations
-
 import json
 import uuid
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Arbitrary input raises only CEL errors, and unparsed trees parse back to themselves."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 import pytest

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from crdkit.cel.source import NO_LOCATION, ExpressionText, Issue
 
 

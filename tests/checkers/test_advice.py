@@ -1,7 +1,5 @@
 """The advice of test, cost and sample on a first draft of a CRD."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

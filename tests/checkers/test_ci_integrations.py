@@ -1,7 +1,5 @@
 """Runs the commands of the GitHub actions, of the guide's workflows and of the pre-commit hook."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

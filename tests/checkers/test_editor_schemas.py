@@ -1,7 +1,5 @@
 """The JSON Schemas for editors, which must accept whatever the API server accepts."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.checkers.editor_schemas import resource_schemas

@@ -1,7 +1,5 @@
 """Mapping error paths to lines."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat import yaml

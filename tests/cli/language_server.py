@@ -1,7 +1,5 @@
 """A minimal client for yaml-language-server."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterator

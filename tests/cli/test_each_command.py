@@ -1,7 +1,5 @@
 """One test of each command and of the pytest fixture. They are part of ``make test``, although they take longer."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import shutil

@@ -1,7 +1,5 @@
 """The serve, backup and restore commands with etcd, run as processes."""
 
-from __future__ import annotations
-
 import importlib
 import json
 import socket

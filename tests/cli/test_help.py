@@ -1,7 +1,5 @@
 """The help output of every command."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import subprocess

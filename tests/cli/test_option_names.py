@@ -4,8 +4,6 @@ A test cannot read a meaning. It compares the type and the first sentence of the
 must be listed here with the meaning that the commands share.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator

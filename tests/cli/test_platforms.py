@@ -1,7 +1,5 @@
 """The commands that start programs, on a Python that lacks what Windows or macOS lacks."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

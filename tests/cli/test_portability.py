@@ -1,7 +1,5 @@
 """Conditions of other platforms, simulated on this one. tests/smoke is for running on the platforms themselves."""
 
-from __future__ import annotations
-
 import ntpath
 import os
 import re

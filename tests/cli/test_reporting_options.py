@@ -1,7 +1,5 @@
 """The commands with findings have the same severities, values of ``--fail-on``, formats and baselines."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The kube-apiserver options of ``crdkit serve``."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

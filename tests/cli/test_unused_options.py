@@ -1,7 +1,5 @@
 """An option that can have no effect causes an error or a warning."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import sys

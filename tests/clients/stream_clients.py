@@ -1,7 +1,5 @@
 """Reads the log of the pod ``web``, runs a command in it and talks to its port 80, with the library named first."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import sys

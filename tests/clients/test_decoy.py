@@ -1,7 +1,5 @@
 """No client reaches the user's own cluster, under any entry point. A decoy in its place counts the requests."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

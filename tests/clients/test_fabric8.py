@@ -1,7 +1,5 @@
 """Run the Java example, which uses fabric8 in its default configuration, as a subprocess."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Helm 3, which uses a client-side three-way merge, and Helm 4, which uses server-side apply."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any, Final

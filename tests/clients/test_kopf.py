@@ -1,7 +1,5 @@
 """Run a kopf operator as a subprocess."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The kr8s client."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

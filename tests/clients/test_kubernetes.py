@@ -1,7 +1,5 @@
 """The official Python client, `kubernetes`: generated calls, the dynamic client, watch and informer."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any, Self

@@ -1,7 +1,5 @@
 """Clients reach the fixture, although they were imported and configured for another cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Helm 3, Helm 4 and kubectl waiting for the workloads of ``crdkit serve --simulate``."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Logs, exec and port-forward of simulated pods, with kubectl, the official Python client and kr8s."""
 
-from __future__ import annotations
-
 import os
 import socket
 import socketserver

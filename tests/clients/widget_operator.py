@@ -1,7 +1,5 @@
 """A typical kopf operator, run by test_kopf.py."""
 
-from __future__ import annotations
-
 import logging
 from typing import Any
 

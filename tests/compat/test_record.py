@@ -1,7 +1,5 @@
 """The recorder stores only results that repeat, leaves other versions alone, and continues where it stopped."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Every case matches its kube-apiserver recording, except the known failures."""
 
-from __future__ import annotations
-
 import pytest
 
 from scripts.compat import kinds_table, record, recorded, releases, tables

@@ -1,7 +1,5 @@
 """The replayer accepts a matching server and reports every kind of mismatch."""
 
-from __future__ import annotations
-
 import json
 import shutil
 

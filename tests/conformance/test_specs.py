@@ -1,7 +1,5 @@
 """The selection of Kubernetes' e2e specs, and the evaluation of their results."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

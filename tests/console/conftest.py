@@ -1,7 +1,5 @@
 """A console with the demo, and browser pages that fail their test on any script error or policy violation."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

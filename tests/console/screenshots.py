@@ -1,7 +1,5 @@
 """Regenerate docs/images/console-*.png and trace.png from the demo: ``python -m tests.console.screenshots``."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 

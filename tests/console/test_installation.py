@@ -1,7 +1,5 @@
 """Installing the manifests of ``crdkit ui``, at its start and when they have changed."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The choice of a release's Go modules."""
 
-from __future__ import annotations
-
 import pytest
 
 from scripts.control_plane import modules

@@ -1,7 +1,5 @@
 """Requests as client libraries other than client-go spell them, and as they must not be spelled."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections.abc import Mapping

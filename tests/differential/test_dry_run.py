@@ -1,7 +1,5 @@
 """``crdkit validate --against cluster:`` has the verdicts of kubectl and Helm. ``make dry-run`` compares many more."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``crdkit versions migrate-storage`` trims ``storedVersions`` only after it has seen every object rewritten."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path

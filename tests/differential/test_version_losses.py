@@ -1,7 +1,5 @@
 """``crdkit versions test`` and ``migrate-storage`` agree on what a conversion loses, and a server confirms it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Field managers keep their fields through ``crdkit versions migrate-storage``, wherever a webhook moves them."""
 
-from __future__ import annotations
-
 import copy
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Which requests need the conversion webhook, and which are served from the watch cache while it is down."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections.abc import Iterator

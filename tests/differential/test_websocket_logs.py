@@ -1,7 +1,5 @@
 """A pod's log over WebSocket, from crdkit's simulation and from kube-apiserver in front of a stand-in kubelet."""
 
-from __future__ import annotations
-
 import base64
 import json
 import threading

@@ -1,7 +1,5 @@
 """The fixture that prepares the examples of a page."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support import examples

@@ -1,7 +1,5 @@
 """Checks that the pages agree with the code and the example projects."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Follows each page from top to bottom, with the crdkit that runs the tests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Follows each quick start, including its installation. That needs a package index."""
 
-from __future__ import annotations
-
 import shlex
 import subprocess
 from pathlib import Path

@@ -4,8 +4,6 @@ To stay short, the examples have no annotations. They are added here: ``Server``
 for everything else.
 """
 
-from __future__ import annotations
-
 import ast
 import doctest
 import json

@@ -1,7 +1,5 @@
 """Built-in kinds through the real kubectl."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.e2e.kubectl import Kubectl

@@ -1,7 +1,5 @@
 """The kubectl commands that span many built-in kinds."""
 
-from __future__ import annotations
-
 import base64
 from typing import Any
 

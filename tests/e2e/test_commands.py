@@ -1,7 +1,5 @@
 """Everyday kubectl commands on custom resources."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

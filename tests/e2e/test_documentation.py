@@ -1,7 +1,5 @@
 """Follow the Kubernetes task "Extend the Kubernetes API with CustomResourceDefinitions" with the real kubectl."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

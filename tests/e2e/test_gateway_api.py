@@ -1,7 +1,5 @@
 """Install the Gateway API CRDs with kubectl, and create that project's valid and invalid examples."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 By default the test deletes the leader's lease. ``make soak`` uses more objects and waits for the lease to expire.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

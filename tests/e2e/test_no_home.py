@@ -1,7 +1,5 @@
 """A user without a home directory, or with one that cannot be written, as is common in containers."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

@@ -1,7 +1,5 @@
 """A store that is opened as another Kubernetes release, or with other feature gates, loses no field."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import closing, contextmanager

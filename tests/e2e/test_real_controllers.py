@@ -1,7 +1,5 @@
 """The real kube-controller-manager and kube-scheduler run workloads on the simulated kubelet and provisioner."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from contextlib import ExitStack

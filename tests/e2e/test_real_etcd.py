@@ -1,7 +1,5 @@
 """Without ``--etcd-shared``, nothing is written to an etcd that a kube-apiserver uses or has used."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

@@ -1,7 +1,5 @@
 """A Secret's value is put wherever an operator or a chart would copy it, and searched for in all that crdkit writes."""
 
-from __future__ import annotations
-
 import base64
 import json
 import random

@@ -1,7 +1,5 @@
 """Servers that share an etcd never give two Services the same cluster IP or node port, and a crash leaks none."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from contextlib import ExitStack, suppress

@@ -1,7 +1,5 @@
 """Devices, descriptors, named pipes and mounted files in the place of each output."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

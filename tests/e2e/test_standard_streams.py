@@ -1,7 +1,5 @@
 """Commands whose standard output, standard error or standard input is full, closed or without a reader."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -1,7 +1,5 @@
 """ServiceAccount tokens across restarts and servers."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from dataclasses import replace

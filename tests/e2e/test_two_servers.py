@@ -3,8 +3,6 @@
 ``make soak`` changes the CRD more often.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """No command destroys a file that it did not make, or an earlier result before there is a new one."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import sqlite3

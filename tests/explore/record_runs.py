@@ -1,7 +1,5 @@
 """Records the runs that the tests of verdicts evaluate: ``python -m tests.explore.record_runs [CASE...]``."""
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The order in which histories are tried and replayed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The verdicts on the Kite and Lamp operators: from recorded transcripts, and for some cases from new runs."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

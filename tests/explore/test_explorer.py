@@ -1,7 +1,5 @@
 """``crdkit explore`` with processes: references, scenarios with commands, errors and signals."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

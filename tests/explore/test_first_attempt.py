@@ -1,7 +1,5 @@
 """``crdkit explore`` on a project's own manifests, and the replay of what it reports."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """How ``crdkit explore`` finds the samples, and installs them and the operator."""
 
-from __future__ import annotations
-
 import sys
 import threading
 import time

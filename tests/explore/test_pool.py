@@ -1,7 +1,5 @@
 """The worker processes of an exploration."""
 
-from __future__ import annotations
-
 import sys
 import time
 from pathlib import Path

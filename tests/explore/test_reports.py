@@ -1,7 +1,5 @@
 """The formats and the exit status of ``crdkit explore``, on recorded transcripts."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -1,7 +1,5 @@
 """Reading scenarios, and performing their steps."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

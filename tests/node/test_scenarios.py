@@ -1,7 +1,5 @@
 """Replay the scenarios that were recorded from a real kubelet, with programs in place of the containers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path

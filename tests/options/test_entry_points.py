@@ -1,7 +1,5 @@
 """Every declared option reaches the server from every entry point that has it."""
 
-from __future__ import annotations
-
 import pydoc
 import subprocess
 import sys

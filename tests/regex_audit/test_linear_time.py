@@ -1,7 +1,5 @@
 """A backtracking match holds the GIL, so one slow pattern would let a single request freeze the server."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path
@@ -21,8 +19,7 @@ def never_called(s): return re.match(r"id=0*\d*$", s)
 def dynamic(p): return re.compile(p)
 def helper(p): return re.compile(p).fullmatch
 THROUGH_HELPER = helper("(a+)+")
-NOT_PORTABLE = re.compile("(?:ab?c)*+").match
-PORTABLE = re.compile("(?>ab?c)*+").match
+POSSESSIVE = re.compile("(?>ab?c)*+").match
 LINEAR = re.compile(r"\d+x")
 def anchored(s): return LINEAR.match(s)
 """
@@ -38,9 +35,9 @@ def test_every_pattern_runs_in_linear_time() -> None:
     assert result.returncode == 0, result.stdout + result.stderr
 
 
-def test_audit_reports_slow_dynamic_and_unportable_patterns(tmp_path: Path) -> None:
+def test_audit_reports_slow_and_dynamic_patterns(tmp_path: Path) -> None:
     (tmp_path / "sample").mkdir()
     (tmp_path / "sample" / "__init__.py").write_text(SAMPLE)
     result = audit(tmp_path / "sample")
     assert result.returncode == 1
-    assert sorted(int(line.split(":")[1]) for line in result.stdout.splitlines()[:-1]) == [2, 3, 4, 5, 6, 8]
+    assert sorted(int(line.split(":")[1]) for line in result.stdout.splitlines()[:-1]) == [2, 3, 4, 5, 6]

@@ -1,7 +1,5 @@
 """A server with a CRD that preserves unknown fields."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Every verb handles deeply nested values up to a limit, and rejects deeper ones with a clear error."""
 
-from __future__ import annotations
-
 import logging
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A client that does not read its response uses a bounded amount of memory."""
 
-from __future__ import annotations
-
 import socket
 from contextlib import ExitStack
 from pathlib import Path

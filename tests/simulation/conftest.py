@@ -1,7 +1,5 @@
 """The fixtures of a server with a simulated cluster."""
 
-from __future__ import annotations
-
 from tests.support.simulation.cluster import (
     cluster,
     simulating_server,

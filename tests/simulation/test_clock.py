@@ -1,7 +1,5 @@
 """Advancing the clock."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import UTC, datetime, timedelta
 

@@ -1,7 +1,5 @@
 """The HTTP API for the clock and the rules of a simulated cluster."""
 
-from __future__ import annotations
-
 import httpx2
 import pytest
 

@@ -1,7 +1,5 @@
 """The simulation reports what it does not simulate, and stays within its limits."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

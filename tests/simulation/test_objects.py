@@ -1,7 +1,5 @@
 """The functions that read objects."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.simulation.objects import integer

@@ -1,7 +1,5 @@
 """When a controller acts on an object, and when it need not write it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

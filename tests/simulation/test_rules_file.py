@@ -1,7 +1,5 @@
 """Rules for the simulation that come from a file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 ``scripts/smoke_test.py`` copies this file out of the checkout, so it may import only crdkit and pytest.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -1,7 +1,5 @@
 """Deleting a CRD releases its objects, index entries, OpenAPI documents and metric series."""
 
-from __future__ import annotations
-
 import gc
 from collections import Counter
 from typing import Any

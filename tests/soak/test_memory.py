@@ -3,8 +3,6 @@
 ``make soak`` runs 100,000 writes with 100 watchers, on SQLite and in memory, and prints memory use over time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -4,8 +4,6 @@ The data directory is on an ext4 file system in an image file. What the server h
 that file system's page cache, so a copy of the image is what a disk would hold after a power failure.
 """
 
-from __future__ import annotations
-
 import itertools
 import os
 import random

@@ -3,8 +3,6 @@
 ``make soak`` runs more watchers and more writes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections import Counter
@@ -95,7 +93,7 @@ class Run:
         """
         try:
             await self._read_in_bursts(number, watcher, since)
-        except (OSError, EOFError):
+        except OSError, EOFError:
             watcher.code = DISCONNECTED
 
     async def _read_in_bursts(self, number: int, watcher: Watcher, since: str) -> None:

@@ -1,7 +1,5 @@
 """A large store adds little to the start-up time. Runs only in ``make soak``."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

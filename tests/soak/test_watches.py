@@ -3,8 +3,6 @@
 ``make soak`` runs 20,000 writes with 200 watchers, which takes several minutes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """The public Python API exports every type that it mentions, and is imported on first use."""
 
-from __future__ import annotations
-
 import dataclasses
 import inspect
 import subprocess
@@ -15,14 +13,13 @@ import pytest
 import crdkit
 import crdkit.testing
 from crdkit.apimachinery.meta.paths import Key
-from crdkit.testing import manifests
 from scripts import public_api
 
 
 def annotations_of(definition: Any) -> Iterator[Any]:
     """Yield the types of a function's parameters and result, or those of a class's public attributes and methods."""
     names = {name.rpartition(".")[2]: value for name, value in public_api.exported().items()}
-    hints = typing.get_type_hints(definition, localns=vars(manifests) | names)  # The alias Manifest is a string.
+    hints = typing.get_type_hints(definition, localns=names)
     yield from (hint for name, hint in hints.items() if not name.startswith("_"))
     for name, member in inspect.getmembers(definition) if inspect.isclass(definition) else ():
         function = getattr(member, "fget", None) or getattr(member, "func", member)
@@ -31,11 +28,13 @@ def annotations_of(definition: Any) -> Iterator[Any]:
             yield from annotations_of(function)
 
 
-def classes_in(annotation: Any) -> Iterator[type]:
+def classes_in(annotation: Any, aliases: tuple[Any, ...] = ()) -> Iterator[type]:
+    if isinstance(annotation, typing.TypeAliasType) and annotation not in aliases:
+        yield from classes_in(annotation.__value__, (*aliases, annotation))
     if inspect.isclass(annotation):
         yield annotation
     for argument in annotation if isinstance(annotation, list) else typing.get_args(annotation):
-        yield from classes_in(argument)
+        yield from classes_in(argument, aliases)
 
 
 @pytest.mark.parametrize("name", public_api.exported())

@@ -1,7 +1,5 @@
 """A public interface changes only together with its snapshot, and older baselines keep working."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

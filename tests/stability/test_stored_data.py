@@ -1,7 +1,5 @@
 """What earlier commits have stored keeps opening, and a newer format is rejected with nothing changed."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

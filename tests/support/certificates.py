@@ -1,7 +1,5 @@
 """Certificates for clients and for etcd."""
 
-from __future__ import annotations
-
 import ssl
 from datetime import UTC, datetime, timedelta
 from pathlib import Path

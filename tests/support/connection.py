@@ -1,7 +1,5 @@
 """A minimal asyncio HTTP client, cheap enough to run hundreds of concurrent watches."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Serves a Python function as a conversion webhook over HTTPS, for any API server on this machine."""
 
-from __future__ import annotations
-
 import base64
 import json
 import socket

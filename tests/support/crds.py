@@ -1,7 +1,5 @@
 """Install CRDs over a `Connection`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from scripts.support.crds import CRDS

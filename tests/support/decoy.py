@@ -1,7 +1,5 @@
 """A machine whose every default way to find a cluster leads to a server that only counts its visitors."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -1,7 +1,5 @@
 """A server on which the releases of a CRD are installed and used."""
 
-from __future__ import annotations
-
 import json
 from itertools import count
 

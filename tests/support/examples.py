@@ -1,7 +1,5 @@
 """Builds the example operators in Go, Java and Rust, so that no test's time limit has to cover a first build."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

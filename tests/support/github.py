@@ -1,7 +1,5 @@
 """Runs the shell steps of a GitHub Actions job, and those of crdkit's actions."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Writes kubeconfig files with arbitrary settings."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

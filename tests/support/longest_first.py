@@ -4,8 +4,6 @@ Those mostly wait for other processes. The short tests then use the cores in the
 test while the others are finishing. ``pytest --durations=20`` shows when the list needs a change.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import pytest

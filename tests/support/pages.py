@@ -1,7 +1,5 @@
 """Finds the documentation pages and their code blocks."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path

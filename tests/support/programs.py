@@ -1,7 +1,5 @@
 """The marks for tests that need a program."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A TCP proxy that loses, holds or cuts traffic on demand."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Runs pytest on a separate project."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Follows a page of the documentation as a reader would, in a temporary directory with its own home directory."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

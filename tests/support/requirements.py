@@ -1,7 +1,5 @@
 """The programs, data and privileges without which some tests are skipped."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final, NoReturn
 

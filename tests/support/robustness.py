@@ -1,7 +1,5 @@
 """A CRD that accepts any content, and its objects."""
 
-from __future__ import annotations
-
 from typing import Any
 
 BOXES = "/apis/example.com/v1/namespaces/default/boxes"

@@ -1,7 +1,5 @@
 """A pytest plugin that reports the skipped tests in one line, and lets a later run leave out those that passed."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 from typing import Final

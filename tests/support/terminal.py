@@ -1,7 +1,5 @@
 """Runs code blocks as a reader would: one after another, in one shell."""
 
-from __future__ import annotations
-
 import contextlib
 import doctest
 import os

@@ -1,7 +1,5 @@
 """The ports that tests and scripts choose for the servers that they start."""
 
-from __future__ import annotations
-
 import errno
 import os
 import socket

@@ -1,7 +1,5 @@
 """The line about skipped tests, and the second run that `make test-all` makes."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Check whether a function is offloaded to a worker thread."""
 
-from __future__ import annotations
-
 import threading
 from types import ModuleType
 from typing import Any

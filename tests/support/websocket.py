@@ -1,7 +1,5 @@
 """A WebSocket client that shows each frame, and can send a faulty handshake or frame."""
 
-from __future__ import annotations
-
 import base64
 import socket
 import ssl

@@ -1,7 +1,5 @@
 """Which files are replaced and deleted."""
 
-from __future__ import annotations
-
 import errno
 import os
 import re

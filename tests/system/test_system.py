@@ -1,7 +1,5 @@
 """The choice of the operating system's module, and the operations that can be tried on any system."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A server with the Kite CRD, and an HTTP client that stands in for an operator."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Iterator
 

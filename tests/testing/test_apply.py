@@ -1,7 +1,5 @@
 """Reading manifests and applying them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Reading, changing and waiting for objects."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

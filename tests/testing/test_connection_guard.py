@@ -1,7 +1,5 @@
 """Finding the clusters that tests must not connect to."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Fault injection from Python."""
 
-from __future__ import annotations
-
 import json
 import time
 

@@ -1,7 +1,5 @@
 """The pytest fixtures, used from a separate project."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

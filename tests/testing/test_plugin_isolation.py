@@ -1,7 +1,5 @@
 """A pytest suite is kept from the user's clusters, and each test from what the one before it has left."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Assertions on recorded requests."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The output and the trace file of the pytest plugin, for failed and passing tests."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """The life cycle of the test server."""
 
-from __future__ import annotations
-
 import json
 import ssl
 import threading

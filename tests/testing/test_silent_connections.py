@@ -1,7 +1,5 @@
 """A silent connection delivers nothing and stays open, while new connections work."""
 
-from __future__ import annotations
-
 import errno
 import http.client
 import select

@@ -1,7 +1,5 @@
 """The remedies that a test server gives for a webhook whose Service has no server."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Final

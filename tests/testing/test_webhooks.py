@@ -1,7 +1,5 @@
 """Functions and local servers as webhooks."""
 
-from __future__ import annotations
-
 import sys
 
 import httpx2

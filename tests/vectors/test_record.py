@@ -1,7 +1,5 @@
 """Recording the vectors of one Kubernetes version must keep the results of the others."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Every test vector must give kube-apiserver's result. ``python -m scripts.vectors DIR`` runs other vectors."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from pathlib import Path
 from zoneinfo import ZoneInfo

@@ -3,8 +3,6 @@
 The simulation's clock stands in for the time that the real ones needed, so no result depends on timing.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The ASGI application, which passes each request through the same middleware steps as kube-apiserver."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from functools import partial

@@ -3,8 +3,6 @@
 Like kube-apiserver, the server runs without them. `crdkit.simulation` provides an implementation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The layout of the data directory, and the default directories of crdkit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path

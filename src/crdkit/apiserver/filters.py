@@ -1,7 +1,5 @@
 """The steps that every HTTP request passes through. `crdkit.apiserver.app` runs them in order."""
 
-from __future__ import annotations
-
 import logging
 from typing import Final, Protocol
 

@@ -1,7 +1,5 @@
 """Provides the client certificate with which a server calls extension API servers, and publishes how to verify it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from pathlib import Path

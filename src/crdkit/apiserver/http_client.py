@@ -4,8 +4,6 @@ This uses h11, the protocol layer of httpx2. The layers above it cost more CPU t
 cannot use a connection that was opened in a pod's network namespace.
 """
 
-from __future__ import annotations
-
 # ruff: noqa: PLC0415 (see load)
 import asyncio
 import ssl

@@ -1,13 +1,9 @@
 """Keeps connections to webhooks and extension API servers open between requests."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from functools import partial
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apiserver.http_client import Exchange, close_transport
 

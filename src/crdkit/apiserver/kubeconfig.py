@@ -1,7 +1,5 @@
 """The administrator's credentials: a bearer token, and a kubeconfig that has it and a client certificate."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import errno

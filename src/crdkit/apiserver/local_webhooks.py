@@ -3,8 +3,6 @@
 ``--local-webhooks`` does that for all Services, and the test server's ``webhooks.service`` for one.
 """
 
-from __future__ import annotations
-
 import re
 import ssl
 from dataclasses import replace

@@ -1,21 +1,18 @@
 """Runs a server as the main job of a process, which includes handling signals and tuning memory management."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import sys
 from collections.abc import Callable, Coroutine
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from crdkit.apiserver.run import Address, Server
 from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.warmup import warm_up
 from crdkit.system import SYSTEM
 
-T = TypeVar("T")
-Job = Callable[[Server, Address], Coroutine[Any, Any, T]]
+type Job[T] = Callable[[Server, Address], Coroutine[Any, Any, T]]
 Extension = Callable[[Server, Address], AbstractAsyncContextManager[None]]
 """Runs beside a server: the context is entered once the server has started, and left before it stops."""
 
@@ -39,7 +36,7 @@ def run(settings: Settings, on_ready: Callable[[Address], object], extension: Ex
     run_job(settings, serve_until_cancelled)
 
 
-def run_job(settings: Settings, job: Job[T]) -> T | None:
+def run_job[T](settings: Settings, job: Job[T]) -> T | None:
     """Serve while ``job`` runs, and return its result, or None if a signal cancelled it.
 
     Raises `OSError` or `StorageError` if the server cannot start.
@@ -50,7 +47,7 @@ def run_job(settings: Settings, job: Job[T]) -> T | None:
         return runner.run(_serve(settings, job))
 
 
-async def _serve(settings: Settings, job: Job[T]) -> T | None:
+async def _serve[T](settings: Settings, job: Job[T]) -> T | None:
     stop = asyncio.Event()
     SYSTEM.on_stop_signal(asyncio.get_running_loop(), stop.set)
     server = Server(settings)

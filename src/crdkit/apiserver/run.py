@@ -1,8 +1,8 @@
 """Defines `Server`, which starts and stops all parts of an API server: storage, resources, controllers and HTTP."""
 
+# ruff: noqa: PLC0415 (optional parts are imported on first use, to keep start-up short)
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (optional parts are imported on first use, to keep start-up short)
 import asyncio
 import ssl
 from collections.abc import Callable, Sequence

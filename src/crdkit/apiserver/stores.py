@@ -1,8 +1,8 @@
 """Chooses a server's storage driver, and runs the controllers under leader election if the store is shared."""
 
+# ruff: noqa: PLC0415 (only the driver in use is imported)
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (only the driver in use is imported)
 import os
 import socket
 from collections.abc import AsyncIterator, Callable

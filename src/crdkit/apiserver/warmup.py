@@ -3,8 +3,6 @@
 It creates a sample of each in separate, temporary storage, which loads the code that is imported on first use.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

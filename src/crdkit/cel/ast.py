@@ -1,9 +1,7 @@
 """The syntax tree of a CEL expression. Each node has a unique ``id`` and a character ``offset`` in the source."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.cel.errors import TooComplex
@@ -146,7 +144,7 @@ class ErrorNode:
     offset: int
 
 
-Node: TypeAlias = Literal | Ident | Select | Call | ListLiteral | MapLiteral | ObjectLiteral | Comprehension | ErrorNode
+type Node = Literal | Ident | Select | Call | ListLiteral | MapLiteral | ObjectLiteral | Comprehension | ErrorNode
 
 
 class IdGenerator:

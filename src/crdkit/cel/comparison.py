@@ -1,7 +1,5 @@
 """Equality and ordering of CEL values."""
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

@@ -4,8 +4,6 @@ Kubernetes uses these abstract units to limit the work of an expression. Costs a
 See https://kubernetes.io/docs/reference/using-api/cel/#resource-constraints.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from typing import Any, Final, NamedTuple, Protocol

@@ -10,11 +10,8 @@ checked. It raises `EvaluationError` to fail. If a call with a low CEL cost can 
 implementation must guard against that with `crdkit.cel.limits`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import field
-from typing import TypeVar
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.cel.ast import Call, Node
@@ -24,7 +21,6 @@ from crdkit.cel.types import Type
 from crdkit.cel.values import Value
 
 Implementation = Callable[..., Value]
-F = TypeVar("F", bound=Implementation)
 Signature = tuple[Type, ...]
 
 
@@ -102,7 +98,7 @@ class Library:
         function.overloads += overloads
         return function
 
-    def function(
+    def function[F: Implementation](
         self, name: str, arguments: Signature, result: Type, *, cost: Cost = CONSTANT, size: Estimate | None = None
     ) -> Callable[[F], F]:
         """Return a decorator that registers a Python function as a CEL function, called as ``name(x, y)``.
@@ -111,7 +107,7 @@ class Library:
         """
         return self._register(name, Overload(arguments, result, cost=cost, size=size))
 
-    def member(
+    def member[F: Implementation](
         self, name: str, arguments: Signature, result: Type, *, cost: Cost = CONSTANT, size: Estimate | None = None
     ) -> Callable[[F], F]:
         """Return a decorator that registers a Python function as a CEL method, called as ``x.name(y)``.
@@ -121,7 +117,7 @@ class Library:
         """
         return self._register(name, Overload(arguments, result, member=True, cost=cost, size=size))
 
-    def _register(self, name: str, overload: Overload) -> Callable[[F], F]:
+    def _register[F: Implementation](self, name: str, overload: Overload) -> Callable[[F], F]:
         def register(impl: F) -> F:
             overload.impl = impl
             self.declare(name, overload)
@@ -129,7 +125,7 @@ class Library:
 
         return register
 
-    def operator(self, name: str, *overloads: Overload) -> Callable[[F], F]:
+    def operator[F: Implementation](self, name: str, *overloads: Overload) -> Callable[[F], F]:
         """Return a decorator that makes one Python function implement all ``overloads`` of a CEL operator or function.
 
         For example, one function implements ``+`` for numbers, strings and lists. It can be called with arguments of

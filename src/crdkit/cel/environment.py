@@ -1,7 +1,5 @@
 """The CEL environment of a Kubernetes version: the functions it offers, and compiling expressions against them."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterable, Mapping
 from typing import Final
@@ -106,7 +104,7 @@ class Environment:
         try:
             checked = check(parsed, declarations)
             issues = checked.issues or check_literals(checked, self._functions)
-        except (TooComplex, RecursionError):
+        except TooComplex, RecursionError:
             issues = [Issue(NO_LOCATION, "the types in the expression are too complex")]
         if issues:
             raise CompileError(parsed.source.report(issues))

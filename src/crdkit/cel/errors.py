@@ -1,7 +1,5 @@
 """The exceptions raised while CEL expressions are compiled and evaluated."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 

@@ -1,7 +1,5 @@
 """Map lookup and list indexing, with cel-go's error messages."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat.fmt import format_float

@@ -5,12 +5,10 @@ costs 1, and ``replace`` ignores the size of its result. An expression that expl
 limit error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextvars import ContextVar
 from time import monotonic, thread_time
-from typing import Final, TypeVar
+from typing import Final
 
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.cel.errors import CostLimitExceeded
@@ -25,8 +23,6 @@ _MAX_BYTES: Final = 128 << 20
 _INLINE_SECONDS: Final = 0.05
 _INLINE_BYTES: Final = 4 << 20
 _CHECK_INTERVAL: Final = 0.01
-
-T = TypeVar("T")
 
 
 class _Budget:
@@ -72,7 +68,7 @@ class InlineTimer:
 _budget: Final[ContextVar[_Budget | None]] = ContextVar("cel_budget", default=None)
 
 
-def run_limited(cost_limit: int, evaluate: Callable[..., T], *arguments: object) -> T:
+def run_limited[T](cost_limit: int, evaluate: Callable[..., T], *arguments: object) -> T:
     """Call ``evaluate(*arguments)`` under the CPU time and memory limits for one CEL expression.
 
     ``cost_limit`` selects those limits. A value below Kubernetes' limit of 1,000,000 marks a quick first attempt on

@@ -3,8 +3,6 @@
 For example, ``items.all(x, x > 0)`` becomes a loop over ``items``. See "Macros" in the CEL language definition.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The source of an expression, and error reports that point into it."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Parsing and formatting of timestamps and durations, and the calendar arithmetic behind them."""
 
-from __future__ import annotations
-
 import re
 from datetime import date
 from typing import Final

@@ -3,13 +3,9 @@
 Element types are known only during type checking. At run time, ``type([1])`` is plain ``list``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import Enum, auto
-from typing import Any, Final, Protocol, runtime_checkable
-
-from typing_extensions import override
+from typing import Any, Final, Protocol, override, runtime_checkable
 
 from crdkit.apimachinery.meta.records import record
 

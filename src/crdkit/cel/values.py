@@ -5,21 +5,17 @@
 by subclassing `Opaque`.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import field
-from typing import Any, ClassVar, Final, TypeAlias
-
-from typing_extensions import override
+from typing import Any, ClassVar, Final, override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.cel import types
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.types import Type
 
-Value: TypeAlias = Any
+type Value = Any
 """Any CEL value."""
 
 

@@ -1,7 +1,5 @@
 """Support for protobuf's standard types in CEL, where ``google.protobuf.Int32Value{value: 1}`` evaluates to ``1``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 

@@ -11,18 +11,16 @@ the names of loop variables therefore give equal terms. Any other syntax, such a
 equal to no other, not even to a second parse of the same text.
 """
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Iterator
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.cel import ast
 from crdkit.cel.openapi.escaping import unescape
 from crdkit.cel.parser.parser import parse
 
-Term: TypeAlias = tuple[Any, ...]
+type Term = tuple[Any, ...]
 
 SELF: Final = ("var", "self")
 OLD_SELF: Final = ("var", "oldSelf")

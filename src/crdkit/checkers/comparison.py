@@ -4,8 +4,6 @@ This is the one comparison for all checkers. Code that only asks whether two val
 server has its own comparisons for ratcheting and for managedFields, which must match kube-apiserver's.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from collections import Counter, defaultdict

@@ -4,8 +4,6 @@ They reject nothing that the API server accepts with strict field validation. CE
 JavaScript reads differently are therefore left out.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final

@@ -3,8 +3,6 @@
 This uses signal handlers, which Python runs only in the main thread. In other threads, nothing is interrupted.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import signal
@@ -13,7 +11,7 @@ import time
 from collections.abc import Coroutine, Iterator
 from contextlib import contextmanager
 from types import FrameType
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from crdkit.apimachinery.meta.offload import has_event_loop
 from crdkit.system import SYSTEM
@@ -22,8 +20,6 @@ from crdkit.system.base import handling
 TIME_LIMIT_SECONDS: Final = 300.0
 MEMORY_LIMIT_BYTES: Final = 1 << 30
 _CHECK_SECONDS: Final = 0.1
-
-_Result = TypeVar("_Result")
 
 
 class LimitReached(asyncio.CancelledError):
@@ -82,7 +78,7 @@ def _is_in_task(frame: FrameType | None) -> bool:
     return False
 
 
-def run_interruptibly(coroutine: Coroutine[Any, Any, _Result]) -> _Result:
+def run_interruptibly[Result](coroutine: Coroutine[Any, Any, Result]) -> Result:
     """Run a coroutine in a new event loop, and raise `KeyboardInterrupt` at the first Ctrl-C.
 
     `asyncio.run` only cancels the coroutine when it next waits, which one that computes may never do.

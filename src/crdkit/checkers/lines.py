@@ -1,7 +1,5 @@
 """Finds the line and the quoting of a field in a YAML document."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from crdkit.apimachinery.gocompat.yaml.scalars import resolve

@@ -1,7 +1,5 @@
 """Serves the kinds of other projects that a kubebuilder project deploys, for ``--local-webhooks``."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

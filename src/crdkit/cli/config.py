@@ -1,10 +1,8 @@
 """The configuration file, which has default values for the options of all commands and of each one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import click
 
@@ -13,7 +11,6 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, Config, as_list, read_config
 from crdkit.cli import options
 
-_Command = TypeVar("_Command", bound=Callable[..., Any])
 _COMMAND_LINE_ONLY: Final = (
     "using",
     "sandbox",
@@ -29,7 +26,7 @@ _SECTIONS: Final = ("diff", "explore", "lint", "test", "validate", "versions-tes
 _DISABLED: Final = "crdkit.no_config"
 
 
-def option(command: _Command) -> _Command:
+def option[Command: Callable[..., Any]](command: Command) -> Command:
     """Add ``--config`` and ``--no-config`` to a command, which reads defaults for its other options from a YAML file.
 
     The keys are long option names. A command's section, such as ``lint: {fail-on: error}``, overrides the top level.

@@ -1,7 +1,5 @@
 """The options that say how a command converts custom resources: with a webhook, or with a Python function."""
 
-from __future__ import annotations
-
 import importlib
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Makes the runs of ``crdkit explore`` from its options."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import time

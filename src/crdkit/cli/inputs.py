@@ -1,7 +1,5 @@
 """The options with which every command reads manifests."""
 
-from __future__ import annotations
-
 import atexit
 import gc
 from collections.abc import Callable, Iterator, Sequence

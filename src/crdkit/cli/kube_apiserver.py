@@ -1,7 +1,5 @@
 """The program that envtest starts as ``kube-apiserver``. It translates the flags and runs ``crdkit serve``."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """The ``crdkit`` entry point. A command's module is imported only when that command runs."""
 
-from __future__ import annotations
-
 import importlib
 import io
 import logging

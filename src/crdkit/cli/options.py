@@ -1,7 +1,6 @@
 """Options and help formatting shared by several commands."""
 
 # ruff: noqa: PLC0415 (--help must not import the server)
-from __future__ import annotations
 
 import os
 import re
@@ -9,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial, wraps
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import click
 from click.core import ParameterSource
@@ -23,9 +22,6 @@ from crdkit.options import syntax
 from crdkit.options.declarations import OPTIONS, Option
 from crdkit.options.syntax import Syntax
 from crdkit.system import streams
-
-_Command = TypeVar("_Command", bound=Callable[..., Any])
-_Parsed = TypeVar("_Parsed")
 
 
 class _OutputFile(click.Path):
@@ -64,10 +60,10 @@ manifest_option: Final = partial(click.option, cls=ListedOption, heading="Readin
 """Like `click.option`, for an option that says how manifests are read."""
 
 
-def combine(*decorators: Callable[..., Any]) -> Callable[[_Command], _Command]:
+def combine[Function: Callable[..., Any]](*decorators: Callable[..., Any]) -> Callable[[Function], Function]:
     """Return a decorator that adds the options of several ``decorators``, in their order."""
 
-    def add(command: _Command) -> _Command:
+    def add(command: Function) -> Function:
         for decorator in reversed(decorators):
             command = decorator(command)
         return command
@@ -301,7 +297,9 @@ _ADDITIONS: Final[dict[str, dict[str, Any]]] = {
 """Arguments of `click.option` that need code which the declarations of the server options may not import."""
 
 
-def declared(name: str, *parameter: str, **overrides: Any) -> Callable[[_Command], _Command]:
+def declared[Function: Callable[..., Any]](
+    name: str, *parameter: str, **overrides: Any
+) -> Callable[[Function], Function]:
     """Return a decorator that adds the server option ``name``. The other arguments go to `click.option`."""
     option = OPTIONS[name]
     attributes = {"cls": ListedOption, "help": option.help, **_value_attributes(option)}
@@ -380,7 +378,7 @@ def store_directory(data_dir: Path | None) -> Path:
         raise click.ClickException(str(error)) from error
 
 
-def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], values: Sequence[str]) -> _Parsed:
+def parsed[Parsed](option: str, parse: Callable[[Sequence[str]], Parsed], values: Sequence[str]) -> Parsed:
     """Parse the values of a repeatable option, turning `ValueError` into `click.BadParameter`."""
     try:
         return parse(values)
@@ -388,7 +386,7 @@ def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], values: Seque
         raise click.BadParameter(str(error), param_hint=option) from error
 
 
-def output(*formats: str) -> Callable[[_Command], _Command]:
+def output[Function: Callable[..., Any]](*formats: str) -> Callable[[Function], Function]:
     """Return a decorator that adds ``--output``, which accepts ``text`` and the given formats."""
     choices = click.Choice(("text", *formats))
     return click.option("-o", "--output", type=choices, default="text", show_default=True, help="Output format.")

@@ -1,7 +1,5 @@
 """Input, progress and output handling shared by the commands."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 import time
@@ -9,10 +7,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from functools import wraps
 from pathlib import Path
-from typing import Any, Final, NoReturn
+from typing import Any, Final, NoReturn, override
 
 import click
-from typing_extensions import override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.trace import secrets

@@ -1,7 +1,5 @@
 """Adds the declared options of a server to the commands that start one, or that use its storage."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager

@@ -1,8 +1,8 @@
 """Start-up code that the commands which run a server share."""
 
+# ruff: noqa: PLC0415 (the certificate is generated while the server is imported)
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (the certificate is generated while the server is imported)
 import contextlib
 import errno
 import gc

@@ -4,8 +4,6 @@ The command then exits with 2, after one line on standard error if that works. I
 ``head`` does, it prints nothing, and exits as a shell reports a program that SIGPIPE has killed.
 """
 
-from __future__ import annotations
-
 import errno
 import io
 import sys
@@ -62,7 +60,7 @@ def guarded() -> Iterator[None]:
             sys.stdout.flush()
     except CommandExit:
         raise
-    except (SystemExit, _OutputLost):
+    except SystemExit, _OutputLost:
         if not (output.error or messages.error):
             raise
     if error := output.error or messages.error:

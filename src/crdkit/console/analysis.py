@@ -1,7 +1,5 @@
 """Validates and lints the source of a CRD, and estimates its rule costs, as ``crdkit lint`` and ``crdkit cost`` do."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import lru_cache
 from typing import Final

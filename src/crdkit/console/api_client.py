@@ -1,7 +1,5 @@
 """Calls the Kubernetes API on behalf of a web console user, with the usual authentication and authorization."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from crdkit.apimachinery.gocompat import json

@@ -1,7 +1,5 @@
 """Protects the web console against requests from other web sites, and against scripts injected through objects."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.status import StatusError, failure

@@ -1,7 +1,5 @@
 """Describes the changes of objects for the web console, from a trace file or from the trace of a running server."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

@@ -1,7 +1,5 @@
 """Deletes the CRDs that are in the way of the manifests of ``crdkit ui``."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Routes the requests of browsers for a server: sessions, tools, changes, and reads of the Kubernetes API."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Final

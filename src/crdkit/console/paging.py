@@ -1,17 +1,12 @@
 """Divides the long lists of the web console into pages."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.request import Query
-
-T = TypeVar("T")
 
 
 def number(query: Query, name: str, default: int = 0) -> int:
@@ -22,7 +17,7 @@ def number(query: Query, name: str, default: int = 0) -> int:
     return int(value)
 
 
-def page_of(
+def page_of[T](
     items: Sequence[T], query: Query, size: int, describe: Callable[[T], JsonObject], default_page: int = 0
 ) -> JsonObject:
     """Describe the items on the page that a query names, or on the last page if there are fewer pages.

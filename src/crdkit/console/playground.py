@@ -1,7 +1,5 @@
 """Dry-runs a custom resource typed into the web console, and reports its errors and defaulted or pruned fields."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

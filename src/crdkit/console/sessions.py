@@ -1,7 +1,5 @@
 """Sign-in codes and sessions, which keep bearer tokens out of URLs and browser storage."""
 
-from __future__ import annotations
-
 import hashlib
 import secrets
 import time

@@ -1,7 +1,5 @@
 """Serves the static files of the web console, and applies its protections to every request."""
 
-from __future__ import annotations
-
 import secrets
 from abc import ABC, abstractmethod
 from importlib import resources

@@ -1,7 +1,5 @@
 """The manifests given to ``crdkit ui``, which are read again when their files change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -4,13 +4,11 @@ Each line of standard input is a JSON request whose ``tool`` field selects the a
 is an HTTP status code, a space and a JSON response.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import threading
 import time
-from typing import Final, TypeVar
+from typing import Final
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.status import failure
@@ -21,8 +19,6 @@ from crdkit.checkers.samples.sampler import sample
 from crdkit.console import playground
 from crdkit.console.analysis import analyze
 from crdkit.system import SYSTEM
-
-T = TypeVar("T")
 
 MAX_MEMORY_BYTES: Final = 2 << 30
 
@@ -42,13 +38,13 @@ def respond(request: bytes) -> tuple[int, bytes]:
         return 200, json.encode(_run_tool(json.decode(request)))
     except (ValueError, json.JsonError) as error:
         message = str(error)
-    except (RecursionError, MemoryError):
+    except RecursionError, MemoryError:
         message = "the input is too complex to analyze"
     return 400, json.encode(failure(400, "BadRequest", message))
 
 
 def _run_tool(request: Json) -> JsonObject:
-    def parameter(name: str, expected: type[T]) -> T:
+    def parameter[T](name: str, expected: type[T]) -> T:
         if isinstance(request, dict) and isinstance(value := request.get(name), expected):
             return value
         raise ValueError(f"parameter {name} is missing or has the wrong type")

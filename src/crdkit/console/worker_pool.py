@@ -7,8 +7,6 @@ This pool does not use `multiprocessing`, which by default starts a worker with 
 import path, unless it forks. The console cannot fork, since it has threads and also runs on Windows.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import subprocess

@@ -5,8 +5,6 @@ come first, then the untried histories, and last the replays that could only add
 untried histories, the checks take turns, and those that would probably repeat a known difference are put off.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from itertools import cycle
 from typing import Final

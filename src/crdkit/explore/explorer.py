@@ -6,8 +6,6 @@ further run of its history alone, or a `TimeoutReference`, which is a run withou
 whole recovery timeout. References start first, and the `Backlog` orders all other jobs.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections import deque

@@ -4,8 +4,6 @@ A worker exchanges messages with the main process while it performs a job: it se
 step may end. crdkit's other pools return only one result for each task, so they cannot serve here.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import signal
@@ -90,7 +88,7 @@ class Pool:
         for process in [process for process in self.busy if process.connection in ready]:
             try:
                 message = _INBOX.receive(process.connection)
-            except (EOFError, ConnectionError):
+            except EOFError, ConnectionError:
                 self._workers.remove(process)
                 process.process.join()
                 message = JobEnded(f"a worker process ended with {process.process.exitcode}", is_internal_error=True)

@@ -4,8 +4,6 @@ A scenario is a YAML file with ``setup`` and ``steps``. Given plain manifests in
 applies the custom resources among them, the *samples*, and deletes them again.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Sequence

@@ -8,9 +8,9 @@ from functools import cache, partial
 from ipaddress import IPv4Network, IPv6Network, ip_network
 from os import PathLike
 from pathlib import Path
-from typing import Annotated, Any, Final, Literal, NamedTuple, TypeAlias, get_args
+from typing import Annotated, Any, Final, Literal, NamedTuple, get_args
 
-CommandLine: TypeAlias = str | PathLike[str] | Sequence[str | PathLike[str]]
+type CommandLine = str | PathLike[str] | Sequence[str | PathLike[str]]
 """A string that is split as a shell would, the path of a program, or a list of words."""
 _MAX_PORT: Final = 65535
 
@@ -194,7 +194,7 @@ _INPUT_FILE: Final = Syntax("FILE", (str, PathLike), Path, path="input")
 _list: Final = partial(Syntax, parse=tuple, collection=Sequence, ini_type="args")
 _switches: Final = partial(Syntax, types=(bool,), collection=Mapping)
 _pairs: Final = partial(Syntax, collection=Mapping, ini_type="linelist")
-_Mode: TypeAlias = Literal["RBAC", "AlwaysAllow"]
+_Mode = Literal["RBAC", "AlwaysAllow"]
 
 Flag = Annotated[bool, FLAG]
 """Written as ``--name``, and also as ``--no-name`` unless its default is False."""

@@ -1,7 +1,5 @@
 """Validates the values that an entry point was given, and adds the defaults of the other options."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, Final, cast

@@ -1,7 +1,5 @@
 """The clock of a simulated cluster, which runs at normal speed and which tests can advance."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Hashable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Waits until a Job or a Pod has finished, or until it is clear that it will not."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterator

@@ -1,13 +1,10 @@
 """Connects a simulation to an API server."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.cluster_components import ClusterComponents, Routes

@@ -1,12 +1,8 @@
 """The HTTP API under ``/crdkit/`` that controls a simulated cluster, and files with the same rules for its pods."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.types import Json, JsonObject

@@ -1,12 +1,8 @@
 """Reports features that are not simulated. An object that relies on one gets a single Warning Event."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject

@@ -3,11 +3,9 @@
 Unlike the informers of client-go, they never lag: a write is visible by the time that it returns.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator
 from time import monotonic
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -16,7 +14,7 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Event, EventKind
 from crdkit.simulation.objects import POD, VOLUME, WORKLOADS, claims_of, controller_of, namespace_of, uid_of
 
-Handler: TypeAlias = Callable[[JsonObject | None, JsonObject | None], None]
+type Handler = Callable[[JsonObject | None, JsonObject | None], None]
 """Receives an object before and after a change, or None where it did not exist."""
 _REACTION_SECONDS: Final = 0.02
 """How long controllers leave an object alone after a client has written its spec, as real ones do by being slower."""

@@ -3,8 +3,6 @@
 Objects come from informers and are shared, so no function here modifies its arguments.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable, Mapping
 from datetime import datetime

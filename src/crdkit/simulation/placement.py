@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final

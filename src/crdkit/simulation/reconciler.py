@@ -5,16 +5,12 @@ the same for all, and is here: which changes queue an object, how orphans are ad
 and how a rejected request becomes an Event and a retry.
 """
 
-from __future__ import annotations
-
 import asyncio
 from abc import abstractmethod
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from functools import partial
 from itertools import islice
-from typing import ClassVar, Final
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError, failure

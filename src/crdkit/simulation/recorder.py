@@ -1,12 +1,8 @@
 """Creates the Events of the simulation in the background, so that reporting never slows or fails the work itself."""
 
-from __future__ import annotations
-
 import hashlib
 import logging
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apimachinery.meta.status import StatusError

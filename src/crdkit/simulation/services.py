@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

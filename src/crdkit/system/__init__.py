@@ -1,7 +1,5 @@
 """The operations that differ between operating systems. `SYSTEM` has those of the one that crdkit runs on."""
 
-from __future__ import annotations
-
 import sys
 
 from crdkit.system.base import System

@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from types import FrameType
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
     from socket import socket
 
-SignalHandler: TypeAlias = Callable[[int, FrameType | None], None]
+type SignalHandler = Callable[[int, FrameType | None], None]
 
 
 class System(ABC):

@@ -1,15 +1,11 @@
 """The operations that are specific to Linux."""
 
-from __future__ import annotations
-
 # ruff: noqa: PLC0415 (every command imports this module, and uses little of it)
 import os
 import socket
 import sys
 from contextlib import suppress
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.system.unix import Unix
 

@@ -1,7 +1,5 @@
 """The operations that are specific to macOS."""
 
-from __future__ import annotations
-
 from crdkit.system.unix import Unix
 
 

@@ -10,7 +10,6 @@ The mocks of a failed test may still be active, and often replace ``open()`` and
 """
 
 # ruff: noqa: PTH103, PTH105, PTH108, PTH116, PTH101 (see above)
-from __future__ import annotations
 
 import contextlib
 import errno

@@ -4,7 +4,6 @@ Such a *stream* is written in order. It is never read, replaced, deleted or give
 """
 
 # ruff: noqa: PTH116 (the mocks of a failed test often replace the methods of Path)
-from __future__ import annotations
 
 import contextlib
 import errno

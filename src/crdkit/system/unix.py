@@ -1,8 +1,8 @@
 """The operations that are common to Linux, macOS and other Unix systems."""
 
+# ruff: noqa: PLC0415 (every command imports this module, and uses little of it)
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (every command imports this module, and uses little of it)
 import math
 import os
 import shlex
@@ -11,9 +11,7 @@ import socket
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, override
 
 from crdkit.system import streams
 from crdkit.system.base import SignalHandler, System, handling

@@ -1,7 +1,5 @@
 """Finds out from owners and modes whether other users can change a directory."""
 
-from __future__ import annotations
-
 import grp
 import os
 import pwd

@@ -11,7 +11,7 @@ from contextlib import nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from queue import Empty, SimpleQueue
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, ParamSpec, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError, failure
@@ -30,9 +30,7 @@ from crdkit.testing.webhook_router import Route, WebhookRouter
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
 
-P = ParamSpec("P")
-T = TypeVar("T")
-CallBack: TypeAlias = Callable[[Callable[[], Any]], Awaitable[Any]]
+type CallBack = Callable[[Callable[[], Any]], Awaitable[Any]]
 
 TIMEOUT_SECONDS: Final = 90.0
 """Longer than the server's own limit on a request, so that the server reports timeouts."""
@@ -66,7 +64,7 @@ async def wait_for_programs(simulation: Simulation | None, *, skip_delays: bool 
         raise NotReady(str(error)) from None
 
 
-def _complete(future: Future[T], function: Callable[[], T]) -> None:
+def _complete[T](future: Future[T], function: Callable[[], T]) -> None:
     """Give a future the result or the exception of a function, unless it has been cancelled."""
     if future.set_running_or_notify_cancel():
         try:
@@ -111,11 +109,11 @@ class Backend:
         if self.handler_errors:
             raise self.handler_errors.pop()
 
-    def run(self, coroutine: Coroutine[Any, Any, T], timeout: float | None = TIMEOUT_SECONDS) -> T:
+    def run[T](self, coroutine: Coroutine[Any, Any, T], timeout: float | None = TIMEOUT_SECONDS) -> T:
         """Run a coroutine in the server's thread and return its result, or raise `TimeoutError` after some seconds."""
         return self._submit(coroutine).result(timeout)
 
-    def run_with_callbacks(
+    def run_with_callbacks[T](
         self, work: Callable[[CallBack], Coroutine[Any, Any, T]], poll: Callable[[], object] = lambda: None
     ) -> T:
         """Run a coroutine in the server's thread, at the time of its simulation, and return its result.
@@ -144,13 +142,13 @@ class Backend:
         finally:
             task.cancel()
 
-    def _submit(self, coroutine: Coroutine[Any, Any, T]) -> Future[T]:
+    def _submit[T](self, coroutine: Coroutine[Any, Any, T]) -> Future[T]:
         if not self._thread.is_alive():
             coroutine.close()
             raise RuntimeError("the server has stopped")
         return asyncio.run_coroutine_threadsafe(coroutine, self._loop)
 
-    def call(self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+    def call[**P, T](self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a function in the server's thread, where it may use the server's state, and return its result."""
 
         async def call() -> T:

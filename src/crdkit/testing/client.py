@@ -1,7 +1,5 @@
 """Reads and writes the objects of a test server as its administrator."""
 
-from __future__ import annotations
-
 import builtins
 import time
 from collections.abc import Awaitable, Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 This catches Kubernetes clients that were configured before the test began and so cannot be redirected.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import socket
@@ -14,13 +12,13 @@ from collections.abc import Set as AbstractSet
 from contextlib import ExitStack, contextmanager, suppress
 from functools import wraps
 from pathlib import Path
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 from unittest.mock import patch
 from urllib.parse import urlsplit
 
 from crdkit.simulation.supervision import user_clusters
 
-Endpoint: TypeAlias = tuple[str, str]
+type Endpoint = tuple[str, str]
 """A host and a port."""
 
 _MALFORMED: Final = (AttributeError, LookupError, TypeError, ValueError)
@@ -166,5 +164,5 @@ def _open_sockets() -> Iterator[socket.socket]:
 def _resolve(name: str) -> list[str]:
     try:
         return [str(address[0]) for *_, address in socket.getaddrinfo(name, None)]
-    except (OSError, UnicodeError):  # Then no connection was made through this name.
+    except OSError, UnicodeError:  # Then no connection was made through this name.
         return []

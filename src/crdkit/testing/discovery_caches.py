@@ -1,7 +1,5 @@
 """Makes the Python clients forget a server's APIs. They would otherwise find a CRD that a reset has removed."""
 
-from __future__ import annotations
-
 import hashlib
 import inspect
 import os

@@ -1,7 +1,5 @@
 """The exceptions of the testing API."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """The fault injection methods of a test server."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Unpack
 

@@ -1,7 +1,5 @@
 """Resolves the names that kubectl accepts, such as ``Deployment`` or ``deployments.v1.apps``, to a resource."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 from urllib.parse import quote
 

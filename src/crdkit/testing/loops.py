@@ -1,7 +1,5 @@
 """Predicts the next write of a client that rewrites an object at long intervals."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 from heapq import nlargest

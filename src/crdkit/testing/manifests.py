@@ -1,19 +1,17 @@
 """Collects the objects to apply from dictionaries, YAML or JSON strings, files and directories."""
 
-from __future__ import annotations
-
 import os
 import textwrap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, TypeAlias
+from typing import Any
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.public import Document, NoInput, escaping, hooks, load, options, parse
 from crdkit.testing.errors import ManifestError
 
-Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]"
+type Manifest = str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]
 
 
 def read(manifest: Manifest, reading: Callable[[], options.ReadOptions], *, strict: bool) -> list[Document]:

@@ -1,8 +1,8 @@
 """The pytest plugin: `apiserver_session` runs for the whole session, and `apiserver` resets it before each test."""
 
+# ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
 import logging
 import os
 import time
@@ -376,7 +376,7 @@ def _is_configured(config: pytest.Config) -> bool:
     settings += [option.setting for option in options_of(EntryPoint.PYTEST)]
     try:
         return any(config.getini(setting) not in (None, "", []) for setting in settings)
-    except (TypeError, ValueError):  # `_read_options` reports the wrong value.
+    except TypeError, ValueError:  # `_read_options` reports the wrong value.
         return True
 
 

@@ -1,7 +1,5 @@
 """What pytest loads in every environment that has crdkit. It must not harm a suite whose pytest is too old."""
 
-from __future__ import annotations
-
 import inspect
 
 import pytest

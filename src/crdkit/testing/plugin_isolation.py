@@ -1,8 +1,8 @@
 """The part of the pytest plugin that keeps tests from the user's clusters, and from what earlier tests have left."""
 
+# ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
 import atexit
 import os
 import sys

@@ -1,7 +1,5 @@
 """Hides secrets in what pytest prints. The exceptions and warnings that a test can catch keep their text."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 import traceback

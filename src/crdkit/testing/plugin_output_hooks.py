@@ -1,7 +1,5 @@
 """Passes what pytest is about to print to `plugin_output`, which is imported only if there may be a server."""
 
-from __future__ import annotations
-
 import sys
 import warnings
 from collections.abc import Generator, Iterator

@@ -1,7 +1,5 @@
 """Hides the user's own clusters from the process that runs the tests, and from every program that they start."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Queries and assertions on the requests that clients have sent to a test server."""
 
-from __future__ import annotations
-
 import glob
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """Explains the tests of a pytest session: the summary of each failed test, and one trace file for all of them."""
 
-from __future__ import annotations
-
 import logging
 from collections import deque
 from collections.abc import Coroutine
@@ -9,17 +7,14 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from time import time  # This name is not replaced when a test patches time.time.
-from typing import Any, Final, TypeVar
+from typing import Any, Final, override
 
 import pytest
-from typing_extensions import override
 
 from crdkit.testing.backend import Backend
 from crdkit.testing.plugin_output import printable
 from crdkit.testing.traces import files, summary
 from crdkit.testing.traces.live import Failure, LiveSection, Pieces
-
-T = TypeVar("T")
 
 _RESPONSE_SECONDS: Final = 30.0
 _MAX_RECORDS: Final = 2000
@@ -97,11 +92,11 @@ class TestTrace:
         """Return the caveats about the pass of the test."""
         return self._ask_server(self._section.caveats()) or []
 
-    def _ask_server(self, coroutine: Coroutine[Any, Any, T]) -> T | None:
+    def _ask_server[T](self, coroutine: Coroutine[Any, Any, T]) -> T | None:
         """Return the result of a coroutine, or None if the server cannot run it. An exception would end the session."""
         try:
             return self._backend.run(coroutine, _RESPONSE_SECONDS)
-        except (TimeoutError, RuntimeError):
+        except TimeoutError, RuntimeError:
             return None
 
 

@@ -11,7 +11,7 @@ from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, ParamSpec, Self, TypeVar, Unpack
+from typing import TYPE_CHECKING, Any, Final, Self, Unpack
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.records import record
@@ -39,9 +39,6 @@ from crdkit.testing.webhooks import Webhooks
 
 if TYPE_CHECKING:
     from crdkit.testing.simulation import Simulation
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 @record
@@ -270,7 +267,7 @@ def backend_of(server: Server) -> Backend:
     return server._backend  # noqa: SLF001 (not a public attribute)
 
 
-def _awaitable(method: Callable[P, T]) -> Callable[P, Coroutine[Any, Any, T]]:
+def _awaitable[**P, T](method: Callable[P, T]) -> Callable[P, Coroutine[Any, Any, T]]:
     @wraps(method)
     async def call_in_thread(*args: P.args, **kwargs: P.kwargs) -> T:
         return await asyncio.to_thread(method, *args, **kwargs)

@@ -1,7 +1,5 @@
 """The methods of a test server that control its simulated cluster: the clock, and the behavior of pods."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import threading
@@ -9,7 +7,7 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from concurrent.futures import CancelledError, Future
 from datetime import UTC, datetime, timedelta
 from functools import partial
-from typing import Any, TypedDict, TypeVar, Unpack
+from typing import Any, TypedDict, Unpack
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -18,8 +16,6 @@ from crdkit.simulation.kubelet.script import ExecSession, PodMatcher, Stream
 from crdkit.testing.backend import Backend, wait_for_programs
 
 logger = logging.getLogger(__name__)
-
-T = TypeVar("T")
 
 
 class PodMatch(TypedDict, total=False):
@@ -69,7 +65,7 @@ class ExecRequest:
         if stream is not None:
             self._run(stream.write(data.encode() if isinstance(data, str) else data))
 
-    def _run(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    def _run[T](self, coroutine: Coroutine[Any, Any, T]) -> T:
         try:
             return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result()
         except (CancelledError, RuntimeError) as error:

@@ -1,19 +1,17 @@
 """Helpers for the test server's wait methods: polling, checking conditions and formatting timeout messages."""
 
-from __future__ import annotations
-
 import time
 from base64 import b64decode
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apimachinery.scheme.kinds import SECRET
 
-Condition: TypeAlias = Callable[[JsonObject], Any] | str
+type Condition = Callable[[JsonObject], Any] | str
 POLL_SECONDS: Final = 0.02
 _MAX_EVENTS: Final = 15
 

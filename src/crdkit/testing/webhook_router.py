@@ -1,12 +1,9 @@
 """Sends webhook calls to Python functions and to local servers that stand in for Services."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable, Mapping
 from dataclasses import replace
-from typing import TypeAlias
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -25,9 +22,9 @@ from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 
 logger = logging.getLogger(__name__)
 
-ReviewFunction: TypeAlias = Callable[[JsonObject], JsonObject]
+type ReviewFunction = Callable[[JsonObject], JsonObject]
 """Takes the ``request`` of an AdmissionReview or ConversionReview and returns its ``response``."""
-Route: TypeAlias = ReviewFunction | ClientConfig
+type Route = ReviewFunction | ClientConfig
 
 
 class WebhookRouter:

@@ -1,7 +1,5 @@
 """Registers Python functions and local servers as admission and conversion webhooks."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import inspect
@@ -11,7 +9,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import field
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
@@ -46,7 +44,7 @@ class AdmissionRequest:
     """Append to this list to send warnings to the client."""
 
 
-AdmissionFunction: TypeAlias = Callable[[AdmissionRequest], Any]
+type AdmissionFunction = Callable[[AdmissionRequest], Any]
 
 
 @record(slots=False)

@@ -1,7 +1,5 @@
 """The status that a storage version migration gives a CRD."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.crd import migration

@@ -1,7 +1,5 @@
 """CRDs that were created through v1beta1 with a non-structural schema, or with none."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.crd.conditions import Condition

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from crdkit.apiextensions.crd import status
 from crdkit.apimachinery.meta.version import V1_36
 from tests.support.apiextensions.widgets import NOW, stored, widget

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from crdkit.apiextensions.crd.warnings import create_warnings
 from crdkit.apimachinery.meta.version import V1_33, V1_36
 from tests.support.apiextensions.widgets import version, widget

@@ -1,7 +1,5 @@
 """Slow, straightforward implementations of pruning, defaulting and validation, used as a test oracle."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterator
 from typing import Any

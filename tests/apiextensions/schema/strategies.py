@@ -1,7 +1,5 @@
 """Hypothesis strategies for schemas and for values that roughly match them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hypothesis import strategies as st

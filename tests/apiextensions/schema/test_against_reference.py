@@ -1,7 +1,5 @@
 """Property tests that compare CompiledSchema with the `reference` implementations."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

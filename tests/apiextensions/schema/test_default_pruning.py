@@ -1,7 +1,5 @@
 """Pruning of the defaults that CRD validation does not check for unknown fields."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Embedded resources."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

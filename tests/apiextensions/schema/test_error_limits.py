@@ -1,7 +1,5 @@
 """Small objects cannot cause unbounded work, errors or defaults."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema import error_limits

@@ -1,7 +1,5 @@
 """Normalization of metadata."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

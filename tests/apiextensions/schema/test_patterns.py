@@ -1,7 +1,5 @@
 """Patterns match as Go's do."""
 
-from __future__ import annotations
-
 import weakref
 
 import pytest

@@ -1,7 +1,5 @@
 """Certificates whose serial number is not positive. Warnings are errors in tests, so none may be given."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Callable
 from functools import partial

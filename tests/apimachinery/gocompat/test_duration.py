@@ -1,7 +1,5 @@
 """Go durations."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat.duration import SECOND, DurationError, parse

@@ -1,7 +1,5 @@
 """JSON decoding and encoding."""
 
-from __future__ import annotations
-
 import json as stdlib
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Caches bounded in bytes."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.gocompat.lru import ENTRY_OVERHEAD, LRUCache, cache_short_strings
 
 

@@ -1,7 +1,5 @@
 """Parsing of very long numbers."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat import json, numeric, yaml

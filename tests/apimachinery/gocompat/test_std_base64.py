@@ -1,7 +1,5 @@
 """Base64 decoding with Go's rules for padding and line breaks."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat import std_base64

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from crdkit.apimachinery.gocompat.strfmt import is_base64, is_date, is_date_time, is_uuid
 
 

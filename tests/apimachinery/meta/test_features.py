@@ -1,7 +1,5 @@
 """Differences between Kubernetes versions are defined only in the feature table."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

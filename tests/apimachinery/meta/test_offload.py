@@ -1,7 +1,5 @@
 """Worker threads."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 

@@ -1,7 +1,5 @@
 """Equality, hashing and representation of records."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import FrozenInstanceError, field, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Validation and matching of LabelSelector objects."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

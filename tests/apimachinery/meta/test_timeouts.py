@@ -1,7 +1,5 @@
 """Timeouts on a shared timer."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

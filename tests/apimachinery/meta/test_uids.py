@@ -1,7 +1,5 @@
 """Random identifiers."""
 
-from __future__ import annotations
-
 import uuid
 
 from crdkit.apimachinery.meta.uids import new_uid

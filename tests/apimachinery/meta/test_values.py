@@ -1,7 +1,5 @@
 """Copying and strict comparison of JSON values."""
 
-from __future__ import annotations
-
 import json
 
 from hypothesis import example, given

@@ -1,7 +1,5 @@
 """The spellings of a Kubernetes version, and the release that each selects."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import SUPPORTED, V1_34, KubeVersion

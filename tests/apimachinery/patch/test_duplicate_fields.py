@@ -1,7 +1,5 @@
 """Duplicate fields in JSON Patch values."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat import json

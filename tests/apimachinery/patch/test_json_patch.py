@@ -1,7 +1,5 @@
 """JSON patch."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

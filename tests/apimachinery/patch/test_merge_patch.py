@@ -1,7 +1,5 @@
 """JSON Merge Patch."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.values import deep_copy

@@ -1,7 +1,5 @@
 """Literals and field order in patched JSON."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

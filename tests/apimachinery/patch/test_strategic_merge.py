@@ -1,7 +1,5 @@
 """Strategic merge patch."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

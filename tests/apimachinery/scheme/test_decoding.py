@@ -1,7 +1,5 @@
 """Decoding JSON into built-in types."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat import json

@@ -1,7 +1,5 @@
 """Semantic equality of built-in values."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

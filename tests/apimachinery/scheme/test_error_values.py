@@ -1,7 +1,5 @@
 """Values of built-in types in field errors."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.errors import format_value

@@ -1,7 +1,5 @@
 """The script that reads types and feature gates from a Kubernetes source tree, on a small invented tree."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import subprocess

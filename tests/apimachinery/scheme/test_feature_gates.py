@@ -1,7 +1,5 @@
 """Each feature gate whose default has changed has a row in docs/reference/feature-gates.md."""
 
-from __future__ import annotations
-
 import re
 from itertools import pairwise
 

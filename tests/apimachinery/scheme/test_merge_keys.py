@@ -1,7 +1,5 @@
 """Which lists strategic merge patches merge."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT

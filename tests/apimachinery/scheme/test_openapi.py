@@ -1,7 +1,5 @@
 """OpenAPI schemas derived from the type table."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_37

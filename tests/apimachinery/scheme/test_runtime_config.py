@@ -1,7 +1,5 @@
 """The ``--feature-gates`` and ``--runtime-config`` options."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.features import GATES, IMPLEMENTED_GATES, Feature

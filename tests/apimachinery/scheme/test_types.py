@@ -1,7 +1,5 @@
 """The table of built-in types and its generator."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

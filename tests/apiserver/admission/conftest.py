@@ -1,7 +1,5 @@
 """A registry whose admission webhooks are Python functions."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Following the stored policies and webhook configurations."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat import json

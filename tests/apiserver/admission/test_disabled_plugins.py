@@ -1,7 +1,5 @@
 """Webhooks and policies have no effect if their admission plugin is disabled."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.testing import Rejected, Server

@@ -1,7 +1,5 @@
 """How mutating admission interacts with managedFields."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Matching webhooks against requests."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

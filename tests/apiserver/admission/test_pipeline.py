@@ -1,7 +1,5 @@
 """The objects and options that admission receives from the other stages of a write, and returns to them."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta import time

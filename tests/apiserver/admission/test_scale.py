@@ -1,7 +1,5 @@
 """Admission of the scale subresource."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Extension API servers, in what ``tests/differential/test_aggregation.py`` cannot compare with kube-apiserver."""
 
-from __future__ import annotations
-
 import base64
 import http.client
 import itertools

@@ -1,7 +1,5 @@
 """An in-memory store of roles and bindings."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 
 import pytest

@@ -1,7 +1,5 @@
 """The default roles and bindings."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Client certificate authentication."""
 
-from __future__ import annotations
-
 from crdkit.apiserver.auth.certificates import user_from_certificate
 from crdkit.apiserver.auth.user import User
 

@@ -1,7 +1,5 @@
 """Privilege escalation prevention."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

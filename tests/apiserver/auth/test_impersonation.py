@@ -1,7 +1,5 @@
 """Legacy and constrained impersonation."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The RBAC authorizer and rule resolver."""
 
-from __future__ import annotations
-
 import tracemalloc
 
 import pytest

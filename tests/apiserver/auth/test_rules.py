@@ -1,7 +1,5 @@
 """Matching, comparing and formatting policy rules."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiserver.auth.attributes import RequestAttributes

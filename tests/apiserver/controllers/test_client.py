@@ -1,7 +1,5 @@
 """Controllers are API clients: their writes pass through admission, under their own users."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

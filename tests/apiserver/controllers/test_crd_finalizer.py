@@ -1,7 +1,5 @@
 """Deletion of a CRD whose custom resources have finalizers."""
 
-from __future__ import annotations
-
 import asyncio
 
 from crdkit.apimachinery.meta.version import DEFAULT

@@ -1,7 +1,5 @@
 """Namespace deletion and the conditions that report its progress."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Deletions of CRDs, namespaces and dependents resume after a restart."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path

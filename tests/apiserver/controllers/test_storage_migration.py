@@ -1,7 +1,5 @@
 """Storage version migration and its effect on a CRD's status."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Secrets of type kubernetes.io/service-account-token, and the tokens in them."""
 
-from __future__ import annotations
-
 from base64 import b64decode, b64encode
 from typing import Any
 

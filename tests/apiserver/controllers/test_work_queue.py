@@ -1,7 +1,5 @@
 """Deduplication, concurrency, delays and retries in the work queue."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 

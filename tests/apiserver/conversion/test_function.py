@@ -1,7 +1,5 @@
 """Conversion by a Python function."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.errors import ConversionFailed

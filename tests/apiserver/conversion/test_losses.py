@@ -1,7 +1,5 @@
 """Predicting pruned fields from two schemas."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema.structural import build

@@ -1,7 +1,5 @@
 """Requests to conversion webhooks, and the errors for invalid responses."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Unaggregated and aggregated discovery documents."""
 
-from __future__ import annotations
-
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import V1_33, V1_36

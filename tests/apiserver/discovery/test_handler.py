@@ -1,7 +1,5 @@
 """Routing and content negotiation for discovery."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat import json

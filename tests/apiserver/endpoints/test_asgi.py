@@ -1,7 +1,5 @@
 """The application also runs on an unmodified ASGI server."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

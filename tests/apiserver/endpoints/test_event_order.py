@@ -1,7 +1,5 @@
 """A watcher that is keeping up has an event by the time that the writer has the response."""
 
-from __future__ import annotations
-
 import json
 import select
 

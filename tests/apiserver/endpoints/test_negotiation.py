@@ -1,7 +1,5 @@
 """Accept, Content-Type, Accept-Encoding and pretty printing."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.status import StatusError

@@ -1,7 +1,5 @@
 """Built-in kinds in protobuf, as controller-runtime and client-go request them."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

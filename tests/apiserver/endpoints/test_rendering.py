@@ -1,7 +1,5 @@
 """Response encodings and Warning headers."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import zlib

@@ -1,7 +1,5 @@
 """Parsing a method and URL into a RequestInfo."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.status import PlainTextError

@@ -1,7 +1,5 @@
 """Decoding of paths and query strings."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiserver.endpoints import target

@@ -1,7 +1,5 @@
 """A web page cannot use a server that asks for no credentials."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import httpx2

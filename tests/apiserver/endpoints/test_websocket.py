@@ -1,7 +1,5 @@
 """The test hooks, logs and limits of watches over WebSocket. tests/differential has the protocol."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Authentication by client certificate, and anonymous access."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """Limits on the size of requests, on slow clients and on the number of connections."""
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import socket

@@ -1,7 +1,5 @@
 """HTTP/1.1 framing, tested with raw sockets."""
 
-from __future__ import annotations
-
 import json
 import random
 

@@ -1,7 +1,5 @@
 """Generated and provided serving certificates."""
 
-from __future__ import annotations
-
 import datetime as dt
 import shutil
 import ssl

@@ -1,7 +1,5 @@
 """Naive implementations of compare and merge, as an oracle for property tests."""
 
-from __future__ import annotations
-
 import json
 from typing import Any, NamedTuple
 

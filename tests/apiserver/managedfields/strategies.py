@@ -1,7 +1,5 @@
 """Hypothesis strategies for a schema with structs, maps, sets, map lists, atomic and untyped fields."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hypothesis import strategies as st

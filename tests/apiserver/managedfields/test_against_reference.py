@@ -1,7 +1,5 @@
 """Property tests for compare, merge and the ownership rules."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The effect of server-side apply on an object and its managedFields."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Field management for built-in kinds."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Clients that write ``metadata.managedFields`` themselves."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The names, order, number and timestamps of managedFields entries."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Migration from client-side to server-side ``kubectl apply``."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from crdkit.apiserver.managedfields.last_applied import ANNOTATION

@@ -1,7 +1,5 @@
 """Field management for the status and scale subresources."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

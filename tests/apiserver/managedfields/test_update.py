@@ -1,7 +1,5 @@
 """Ownership after creates, updates and patches."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

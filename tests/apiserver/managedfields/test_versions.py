@@ -1,7 +1,5 @@
 """Managers that use different versions of a CRD."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from crdkit.apimachinery.meta.errors import ConversionFailed

@@ -1,7 +1,5 @@
 """Metrics of conversion webhook calls."""
 
-from __future__ import annotations
-
 from crdkit.apiserver.conversion.metrics import CALL_FAILED, SUCCESS, CallLabels, ConversionMetrics
 from crdkit.apiserver.observability.exposition import conversion_metrics
 

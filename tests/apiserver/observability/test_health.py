@@ -1,7 +1,5 @@
 """Health checks when storage fails and during shutdown."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import cast
 

@@ -1,7 +1,5 @@
 """The access log, the audit log and the version usage report."""
 
-from __future__ import annotations
-
 import json
 import re
 import threading

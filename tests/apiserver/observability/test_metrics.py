@@ -1,7 +1,5 @@
 """Request metrics and the /metrics endpoint."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The trace file of a running server."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The published schemas of CRDs."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import Json, JsonObject

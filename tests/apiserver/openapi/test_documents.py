@@ -1,7 +1,5 @@
 """Whole documents, in both versions of OpenAPI."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The OpenAPI endpoints."""
 
-from __future__ import annotations
-
 import gzip
 
 import pytest

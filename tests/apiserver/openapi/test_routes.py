@@ -1,7 +1,5 @@
 """The paths of a resource and their operations."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import Json

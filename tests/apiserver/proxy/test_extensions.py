@@ -1,7 +1,5 @@
 """Connections to extension API servers: their reuse, streaming, and the limits on a response."""
 
-from __future__ import annotations
-
 import http.client
 import itertools
 import json

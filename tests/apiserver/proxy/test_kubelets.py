@@ -1,7 +1,5 @@
 """The log, exec, attach and portforward subresources of a pod on a Node with a kubelet of its own."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Iterator

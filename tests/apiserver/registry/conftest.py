@@ -1,7 +1,5 @@
 """The fixtures of an in-memory registry and its client."""
 
-from __future__ import annotations
-
 from tests.support.apiserver.registry import (
     api,
     kube,

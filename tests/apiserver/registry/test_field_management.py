@@ -1,7 +1,5 @@
 """managedFields after each verb."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The cost of a request does not depend on the number of stored objects."""
 
-from __future__ import annotations
-
 import sys
 import tracemalloc
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """Deduplication of ownerReferences."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from crdkit.apiserver.registry import metadata

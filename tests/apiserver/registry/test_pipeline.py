@@ -1,7 +1,5 @@
 """The write pipeline and the store around it: stage order, retries, limits and use of worker threads."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 

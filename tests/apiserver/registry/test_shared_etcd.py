@@ -1,7 +1,5 @@
 """Two registries on one etcd behave as one."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 

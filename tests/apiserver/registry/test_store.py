@@ -1,7 +1,5 @@
 """A write is admitted and charged once, whatever happens to its namespace or CRD before the commit."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

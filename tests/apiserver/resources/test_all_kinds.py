@@ -1,7 +1,5 @@
 """Behaviour common to all built-in kinds."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

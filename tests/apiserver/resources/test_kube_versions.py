@@ -1,7 +1,5 @@
 """Differences between Kubernetes releases, tested on both sides."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37, V1_38, KubeVersion

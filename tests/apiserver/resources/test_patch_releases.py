@@ -1,7 +1,5 @@
 """Behaviour that changed in a patch release of Kubernetes, on both sides of the change."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Reading values that kube-apiserver has stored."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

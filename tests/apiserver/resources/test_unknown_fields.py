@@ -1,7 +1,5 @@
 """The fields of a stored object that a release would drop."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Fixtures for each local driver, with and without a cache."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable
 from functools import partial
 from pathlib import Path

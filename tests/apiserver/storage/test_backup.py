@@ -1,7 +1,5 @@
 """Backup and restore within and between kinds of store."""
 
-from __future__ import annotations
-
 import asyncio
 import sqlite3
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Reads, writes, watches and callbacks of the watch cache."""
 
-from __future__ import annotations
-
 import asyncio
 import tracemalloc
 from collections.abc import Callable

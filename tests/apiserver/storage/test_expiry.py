@@ -1,7 +1,5 @@
 """Time to live in the local drivers."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

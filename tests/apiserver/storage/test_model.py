@@ -1,7 +1,5 @@
 """Model-based tests: random operations on a driver and its cache, compared with dictionaries."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, settings
 

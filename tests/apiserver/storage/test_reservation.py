@@ -1,7 +1,5 @@
 """Revisions of an in-memory store across restarts."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiserver.storage import reservation

@@ -1,7 +1,5 @@
 """Sharing queries for the current revision."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The order in which watchers and writers are woken."""
 
-from __future__ import annotations
-
 import asyncio
 
 from crdkit.apiserver.storage.subscription import Watchers

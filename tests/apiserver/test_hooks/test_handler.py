@@ -1,7 +1,5 @@
 """The HTTP API for fault injection and request recording."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import httpx2

@@ -1,7 +1,5 @@
 """The one rule finds a password however it is embedded, quoted or cut, and leaves the rest of a text readable."""
 
-from __future__ import annotations
-
 import base64
 import gc
 import html

@@ -1,7 +1,5 @@
 """The fields in which two states of an object differ."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

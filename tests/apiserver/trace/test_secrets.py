@@ -1,7 +1,5 @@
 """Finding the values of many Secrets in a text."""
 
-from __future__ import annotations
-
 import base64
 import json
 import pprint

@@ -1,7 +1,5 @@
 """The bounds on the memory of a trace."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

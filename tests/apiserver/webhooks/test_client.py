@@ -1,7 +1,5 @@
 """Webhook calls over real connections."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import re

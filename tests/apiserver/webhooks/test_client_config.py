@@ -1,7 +1,5 @@
 """Parsing clientConfig objects and service mappings."""
 
-from __future__ import annotations
-
 import base64
 
 import pytest

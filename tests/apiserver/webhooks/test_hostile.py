@@ -1,7 +1,5 @@
 """Calls to misbehaving webhooks are bounded in time and size."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import json
@@ -33,7 +31,7 @@ async def raw_server(send: Sender, context: ssl.SSLContext) -> AsyncIterator[str
         try:
             await reader.readuntil(b"\r\n\r\n{}")
             await send(writer)
-        except (OSError, asyncio.IncompleteReadError):
+        except OSError, asyncio.IncompleteReadError:
             pass
         finally:
             writer.transport.abort()

@@ -1,7 +1,5 @@
 """Error messages for unsuccessful webhook responses."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.offload import SMALL_JSON, SMALL_YAML

@@ -1,7 +1,5 @@
 """Type assignability and unification."""
 
-from __future__ import annotations
-
 from itertools import product
 
 from crdkit.cel.checker.unification import Substitutions, primitives_conflict

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from tests.support.cel.evaluation import compile_errors, compiled, cost, evaluated, failure

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from crdkit.cel.libraries.semver_parser import SemverError, parse, parse_normalized

@@ -1,7 +1,5 @@
 """The format of test cases, and the comparison of a write's result with what a case expects."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.errors import Check

@@ -1,7 +1,5 @@
 """``crdkit test``: expectations, malformed test files, rule coverage and reports."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The sets of CRDs that are compared, and the effect of their changes on existing objects."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``crdkit diff`` goes on past a build that fails, and does not take its CRDs for removed or added."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

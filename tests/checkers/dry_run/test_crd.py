@@ -1,7 +1,5 @@
 """The public API: crdkit.load and the CRD class."""
 
-from __future__ import annotations
-
 import copy
 import json
 from pathlib import Path

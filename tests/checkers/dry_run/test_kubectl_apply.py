@@ -1,7 +1,5 @@
 """Client-side apply, in the fixture, the checkers and ``crdkit run``, compared with the real kubectl."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

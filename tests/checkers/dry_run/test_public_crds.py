@@ -1,7 +1,5 @@
 """Compares results for public CRDs and objects with those recorded from kube-apiserver."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion

@@ -1,7 +1,5 @@
 """The lint rule for immutable sections that a typed client cannot write back."""
 
-from __future__ import annotations
-
 import json
 from contextlib import nullcontext
 

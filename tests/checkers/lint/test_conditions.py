@@ -1,7 +1,5 @@
 """The cases on both sides of each condition of the lint rules."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Each lint rule, on a minimal CRD that violates it and on one that does not."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Renderings are reused only if all their inputs are the same."""
 
-from __future__ import annotations
-
 import errno
 import os
 import shutil

@@ -1,7 +1,5 @@
 """The CRDs that Crossplane derives from a CompositeResourceDefinition."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Reading objects from manifest files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

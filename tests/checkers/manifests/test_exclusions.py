@@ -1,7 +1,5 @@
 """The patterns of --exclude."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Finding files without leaving the checkout."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Reading git revisions."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

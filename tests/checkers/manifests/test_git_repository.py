@@ -1,7 +1,5 @@
 """Git uses nothing that was committed as files."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

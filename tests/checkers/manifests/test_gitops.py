@@ -1,7 +1,5 @@
 """The charts and patches that a Flux or Argo CD object refers to."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

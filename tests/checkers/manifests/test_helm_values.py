@@ -1,7 +1,5 @@
 """Finding the value that has caused an error."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta import paths

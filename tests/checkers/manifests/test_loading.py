@@ -1,7 +1,5 @@
 """Combining sources and renderers, and accounting for every file."""
 
-from __future__ import annotations
-
 import io
 
 import pytest

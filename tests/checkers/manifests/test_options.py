@@ -1,7 +1,5 @@
 """The configuration file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

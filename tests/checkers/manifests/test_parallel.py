@@ -1,7 +1,5 @@
 """Running tasks in several processes."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Generated spellings of a manifest are read as kubectl reads them."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The sources and the completeness of a rendered stream."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A revision includes its submodules, and a hostile one can neither run a program nor read another repository."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Substituting variables as Flux does."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

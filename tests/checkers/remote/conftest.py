@@ -1,7 +1,5 @@
 """A server that accepts tokens and client certificates."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing

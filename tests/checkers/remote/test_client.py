@@ -1,7 +1,5 @@
 """Retries as in client-go, and the responses that a faulty server or proxy can send."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Iterator

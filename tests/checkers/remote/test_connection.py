@@ -1,7 +1,5 @@
 """TLS verification, proxies, impersonation and throttling."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import ssl

@@ -1,7 +1,5 @@
 """Tokens, client certificates and exec credential plugins."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -1,7 +1,5 @@
 """Finding, merging and reading kubeconfig files."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Accepting known findings."""
 
-from __future__ import annotations
-
 import json
 from contextlib import nullcontext
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """No text can forge output in any format, or make it arbitrarily long."""
 
-from __future__ import annotations
-
 import json
 import re
 from xml.etree import ElementTree as ET

@@ -1,7 +1,5 @@
 """The report formats."""
 
-from __future__ import annotations
-
 import json
 import xml.etree.ElementTree as ET
 

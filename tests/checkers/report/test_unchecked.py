@@ -1,7 +1,5 @@
 """The errors that ``--fail-on unchecked`` adds."""
 
-from __future__ import annotations
-
 from crdkit.checkers.report.findings import Report, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 

@@ -1,7 +1,5 @@
 """A warning of the server is reported on the line of its field."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

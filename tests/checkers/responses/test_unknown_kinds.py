@@ -1,7 +1,5 @@
 """Explaining kinds that are not served."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath

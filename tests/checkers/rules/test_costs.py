@@ -1,7 +1,5 @@
 """The verdict, advice and layout of cost reports, for given estimates."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Selecting the field that an expression sees as ``self``, and printing the expression's value."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta import paths

@@ -1,7 +1,5 @@
 """Navigating schemas and values, and the hints that a schema gives for examples."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema.structural import build

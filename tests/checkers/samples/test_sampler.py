@@ -1,7 +1,5 @@
 """Generated custom resources."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema.formats.strings import FORMATS

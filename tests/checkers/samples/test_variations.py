@@ -1,7 +1,5 @@
 """Variations of a sample custom resource."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests the attacks of a hostile repository through Helm and kustomize. The file ``../token`` is the secret."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

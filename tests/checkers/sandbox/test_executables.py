@@ -1,7 +1,5 @@
 """Helm behind a version manager's shim, and the variables that each step gets."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Tests the limits that the kernel puts on a confined program."""
 
-from __future__ import annotations
-
 import os
 import socket
 import sys

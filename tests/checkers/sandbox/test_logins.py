@@ -1,7 +1,5 @@
 """The logins of ``helm repo add`` and ``helm registry login``, and the servers that must not get them."""
 
-from __future__ import annotations
-
 import ipaddress
 import json
 import ssl

@@ -1,7 +1,5 @@
 """The versions that a checkout pins for a version manager."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

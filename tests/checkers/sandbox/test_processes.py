@@ -1,7 +1,5 @@
 """Starting and ending programs."""
 
-from __future__ import annotations
-
 import ast
 import os
 import re

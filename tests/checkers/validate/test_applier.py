@@ -1,7 +1,5 @@
 """Applying manifests to a running server."""
 
-from __future__ import annotations
-
 import base64
 from pathlib import Path
 from typing import Any

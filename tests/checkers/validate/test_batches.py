@@ -1,7 +1,5 @@
 """Dividing clusters into batches."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Validation of built-in kinds, and the effect of policies and other objects in the input."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

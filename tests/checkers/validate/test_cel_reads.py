@@ -1,7 +1,5 @@
 """Finding the fields that a CEL expression reads."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.checkers.validate.unknown_values import cel_reads

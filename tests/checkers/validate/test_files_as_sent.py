@@ -1,7 +1,5 @@
 """Verdicts that depend on how a file reaches the server, and on what the server then stores."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Naming the feature gates that an object needs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Hooks that need an object which does not exist when they run."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

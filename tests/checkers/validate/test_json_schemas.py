@@ -1,7 +1,5 @@
 """Turning JSON Schemas back into CRDs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

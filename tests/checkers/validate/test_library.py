@@ -1,7 +1,5 @@
 """Looking up the CRDs that the input lacks, in files, renderers' output and catalogs."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

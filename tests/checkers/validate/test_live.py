@@ -1,7 +1,5 @@
 """With ``--against cluster:``, everything that the cluster can say comes from the cluster."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Which objects share a cluster."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

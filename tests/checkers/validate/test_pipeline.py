@@ -1,7 +1,5 @@
 """Wherever a manifest or a template is, it is either checked or reported as not checked."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 from contextlib import chdir

@@ -1,7 +1,5 @@
 """Validating objects with encrypted values and variables that have no value."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The order in which manifests are applied."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Trying workloads with one pod."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

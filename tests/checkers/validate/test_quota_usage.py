@@ -1,7 +1,5 @@
 """The manifests that are applied together use up the ResourceQuotas of a live cluster, in their order."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Compares ``crdkit validate`` with the recorded verdicts of Helm and of the workload controllers."""
 
-from __future__ import annotations
-
 import base64
 from pathlib import Path
 from random import Random

@@ -1,7 +1,5 @@
 """``validate --against cluster:`` agrees with Helm 3 and 4 on the install or upgrade of a chart."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Validation of manifests containing CRDs and custom resources."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

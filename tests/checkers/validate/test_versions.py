@@ -1,7 +1,5 @@
 """Merging the reports for several Kubernetes versions."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.version import V1_33, V1_34
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked

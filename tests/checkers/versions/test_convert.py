@@ -1,7 +1,5 @@
 """Offline conversion through the library and the convert command."""
 
-from __future__ import annotations
-
 import copy
 import json
 from pathlib import Path

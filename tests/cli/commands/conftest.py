@@ -1,7 +1,5 @@
 """The fixtures of the tests of commands."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from http.server import HTTPServer, SimpleHTTPRequestHandler

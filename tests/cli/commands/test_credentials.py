@@ -1,7 +1,5 @@
 """No message or report shows the credentials in a URL."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

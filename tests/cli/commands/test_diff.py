@@ -1,7 +1,5 @@
 """The diff and sample commands."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

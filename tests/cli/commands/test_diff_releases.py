@@ -1,7 +1,5 @@
 """The diff command on shared types, charts and kustomizations."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The ``crdkit envtest`` command."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """``--feature-gates`` and ``--runtime-config`` in the commands that check manifests."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

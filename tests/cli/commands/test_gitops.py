@@ -1,7 +1,5 @@
 """The validate command on GitOps repositories: catalogs, SOPS, Flux, Crossplane and ways of deploying."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Hostile files and webhooks cannot forge the output of a command."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The input of the commands: directories, kustomizations, charts and revisions."""
 
-from __future__ import annotations
-
 import gc
 import json
 import os

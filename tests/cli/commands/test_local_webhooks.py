@@ -1,7 +1,5 @@
 """The option ``--local-webhooks`` of ``serve`` and ``run``."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

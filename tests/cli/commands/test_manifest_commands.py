@@ -1,7 +1,5 @@
 """The validate, lint and upgrade commands."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

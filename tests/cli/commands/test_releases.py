@@ -1,7 +1,5 @@
 """The validate command on charts, and on changes to a repository."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

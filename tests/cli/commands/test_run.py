@@ -1,7 +1,5 @@
 """The ``crdkit run`` command."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

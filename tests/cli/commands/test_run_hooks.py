@@ -1,7 +1,5 @@
 """``crdkit run`` with charts that have hooks."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """``crdkit run --exec``, with and without user namespaces."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -1,7 +1,5 @@
 """What ``crdkit run`` prints and saves about a command that fails or passes."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The JSON Schemas that ``crdkit generate schema`` exports."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

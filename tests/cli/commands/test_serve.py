@@ -1,7 +1,5 @@
 """``crdkit serve`` as a process, and the options that it rejects before it starts."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Restarts, Event expiry and recovery from corruption, through the command line."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

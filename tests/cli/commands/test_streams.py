@@ -1,7 +1,5 @@
 """The commands validate and diff on the output of a renderer."""
 
-from __future__ import annotations
-
 import base64
 import json
 import subprocess

@@ -1,7 +1,5 @@
 """Each reason for not checking something applies to one input, and not to another that differs only in that."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The inputs of the validate command: CRD sources, kustomizations, charts and the configuration file."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

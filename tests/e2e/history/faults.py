@@ -1,7 +1,5 @@
 """Two servers on a three-member etcd, joined by proxies, and the faults that can be injected into them."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence

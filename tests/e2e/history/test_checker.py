@@ -1,7 +1,5 @@
 """The history checker accepts what a correct server may do, and names each kind of violation."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.e2e.history_checker import Event, Operation, State, Write, find_violations

@@ -5,8 +5,6 @@ to happen within a certain time, and any request may time out. ``make soak`` rep
 for long enough to outlast the leader's lease.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Iterable

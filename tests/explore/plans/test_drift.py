@@ -1,7 +1,5 @@
 """The changes that other clients make to the operator's objects."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.explore.plans import drift

@@ -1,7 +1,5 @@
 """The order and the IDs of the edits."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

@@ -1,7 +1,5 @@
 """The choice and the order of faults."""
 
-from __future__ import annotations
-
 from crdkit.explore.plans import faults
 from crdkit.explore.transcripts.histories import ReferenceRun
 from crdkit.explore.transcripts.keys import key_of

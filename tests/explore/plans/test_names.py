@@ -1,7 +1,5 @@
 """The copies of the samples with which neighbors and names are tried."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from crdkit.checkers.manifests.options import ReadOptions

@@ -1,7 +1,5 @@
 """With a baseline and ``--fail-on warning``, only a new difference fails an exploration."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path

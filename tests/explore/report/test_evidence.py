@@ -1,7 +1,5 @@
 """The conditions, log lines and Events that a finding quotes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from crdkit.explore.report.report import ExplorationReport

@@ -1,7 +1,5 @@
 """Which observations make one finding, what its title says, and in which order findings come."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The trace that a finding refers to, from real runs."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -1,7 +1,5 @@
 """When edits can no longer share a run."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

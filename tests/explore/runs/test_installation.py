@@ -1,7 +1,5 @@
 """An installation whose operator is supervised by the caller."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any

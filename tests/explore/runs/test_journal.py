@@ -1,7 +1,5 @@
 """Following the objects of a cluster, and the requests and the output of its operator."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

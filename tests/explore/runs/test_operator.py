@@ -1,7 +1,5 @@
 """When the start of an operator has failed."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

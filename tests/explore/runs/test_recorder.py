@@ -1,7 +1,5 @@
 """What a transcript has of an operator's output."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from unittest.mock import Mock
 

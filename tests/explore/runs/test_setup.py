@@ -1,7 +1,5 @@
 """The releases of an upgrade."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The fields of an object, and patches of a single one."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.paths import format_path, parse

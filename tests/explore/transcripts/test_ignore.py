@@ -1,7 +1,5 @@
 """The entries of ``--ignore``."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.paths import METADATA, parse

@@ -1,7 +1,5 @@
 """Reading an operator's log."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The requests of an operator."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.explore.transcripts.requests import rejections

@@ -1,7 +1,5 @@
 """Exceptions are found in the output of several languages, also within JSON."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

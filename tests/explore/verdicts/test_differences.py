@@ -1,7 +1,5 @@
 """The differences between the objects of two runs."""
 
-from __future__ import annotations
-
 import base64
 import json
 import textwrap

@@ -1,7 +1,5 @@
 """An error is something that one run shows in its requests, its objects or its exit status."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

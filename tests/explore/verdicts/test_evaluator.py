@@ -1,7 +1,5 @@
 """How the attempts at a history confirm its differences."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

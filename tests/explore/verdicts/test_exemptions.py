@@ -1,7 +1,5 @@
 """Each exemption applies to one transcript, does not apply to a similar one, and can be turned off."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The rules of the external changes, for the cases that the Lamp operator does not produce."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The findings in a fresh install, and when they end the exploration."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

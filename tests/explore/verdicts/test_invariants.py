@@ -1,7 +1,5 @@
 """The rules that hold in the reference too."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

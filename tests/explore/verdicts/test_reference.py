@@ -1,7 +1,5 @@
 """The Jobs that the reference runs create and that do not last."""
 
-from __future__ import annotations
-
 from crdkit.explore.transcripts.histories import ReferenceRun
 from crdkit.explore.transcripts.keys import key_of
 from tests.support.explore.builders import evaluator_of, kite, make, request, step, transcript

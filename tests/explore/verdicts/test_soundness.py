@@ -1,7 +1,5 @@
 """The problems of the setup, after which there is nothing to explore."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """When a run may stop waiting."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

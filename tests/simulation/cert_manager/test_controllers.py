@@ -1,7 +1,5 @@
 """Issuing certificates and injecting CAs."""
 
-from __future__ import annotations
-
 import ssl
 from base64 import b64encode
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """cert-manager's CRDs, and installing the real cert-manager over them."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The times at which a CronJob runs, and the Jobs that it keeps."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

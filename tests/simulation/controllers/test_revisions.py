@@ -1,7 +1,5 @@
 """The ControllerRevisions of StatefulSets and DaemonSets."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The VolumeAttributesClass of a claim."""
 
-from __future__ import annotations
-
 from crdkit.testing import Server
 from tests.support.simulation.cluster import start, status
 

@@ -1,7 +1,5 @@
 """A kubelet fails a pod that does not fit its Node."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A pod that could not run on a real Node does not become ready, or else is reported."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The names and IDs of images."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.simulation.kubelet.images import full_name, image_id, name_fault

@@ -1,7 +1,5 @@
 """How a test chooses what becomes of pods, Nodes, claims and load balancers."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from ipaddress import ip_address
 from typing import Any

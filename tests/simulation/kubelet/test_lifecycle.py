@@ -1,7 +1,5 @@
 """Simulated containers take the steps, and get the statuses and Events, that tests/node shows for programs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

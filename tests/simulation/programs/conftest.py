@@ -1,7 +1,5 @@
 """A server whose pods run shell scripts and a small webhook."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """An ephemeral container with ``targetContainerName`` shares the PID namespace of its target."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.testing import Server

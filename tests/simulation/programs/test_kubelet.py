@@ -1,7 +1,5 @@
 """The lifecycle of pods whose containers are programs."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """Whatever a pod asks for and its program does not get is reported, and nothing else is."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.simulation import gaps

@@ -1,7 +1,5 @@
 """The values of ``--exec`` and ``--exec-allow``."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

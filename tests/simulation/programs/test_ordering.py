@@ -1,7 +1,5 @@
 """Which built-in objects wait for a program's webhook."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT

@@ -1,7 +1,5 @@
 """Scheduling beyond the recorded scenarios: spreading, and the explanation for an unschedulable pod."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """The options of pods/log, and the requests to connect to a pod that are rejected."""
 
-from __future__ import annotations
-
 import zlib
 from collections import Counter
 

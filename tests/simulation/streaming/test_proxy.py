@@ -1,7 +1,5 @@
 """The proxy subresource of pods and Services. The expected responses are those of kube-apiserver 1.34."""
 
-from __future__ import annotations
-
 import json
 import ssl
 import threading

@@ -3,8 +3,6 @@
 The expected frames are those of kube-apiserver 1.34.3 in front of Kubernetes' streaming server of that release.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import socketserver

@@ -1,7 +1,5 @@
 """Programs that are stopped together with their descendants."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

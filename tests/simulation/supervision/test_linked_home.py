@@ -1,7 +1,5 @@
 """The home directory for a machine on which crdkit cannot mount."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Connections that are relayed from one address to another."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import closing

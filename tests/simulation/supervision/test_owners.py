@@ -1,7 +1,5 @@
 """Private writes in a checkout whose owner or group is not that of the ordinary user who runs crdkit."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import tempfile

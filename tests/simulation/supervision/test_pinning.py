@@ -1,7 +1,5 @@
 """A symbolic link that appears during an operation cannot redirect it."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

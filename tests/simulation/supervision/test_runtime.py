@@ -1,7 +1,5 @@
 """The containers and networks of the runtime, and the file tree that a program sees."""
 
-from __future__ import annotations
-
 # ruff: noqa: ASYNC230, ASYNC240 (nothing else runs on the event loop)
 import asyncio
 import os

@@ -1,7 +1,5 @@
 """A command does not find the user's clusters, and otherwise works as it does without crdkit."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Helpers for testing the schema checks."""
 
-from __future__ import annotations
-
 from crdkit.apiextensions.schema.checks import RuleChecks, check_schema
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject

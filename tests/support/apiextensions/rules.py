@@ -1,7 +1,5 @@
 """Helpers for building schemas with rules and running them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from crdkit.apiextensions.schema.checks import NO_EXISTING_RULES, ExistingRules, check_schema

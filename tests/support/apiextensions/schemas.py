@@ -1,7 +1,5 @@
 """Helpers that return validation errors as the messages a client sees."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from crdkit.apiextensions.schema.compiled import CompiledSchema

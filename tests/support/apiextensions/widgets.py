@@ -1,7 +1,5 @@
 """Builders for a minimal CRD, and helpers that return its validation errors as messages."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

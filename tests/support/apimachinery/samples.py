@@ -1,7 +1,5 @@
 """Sample objects generated from the type table."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme import types

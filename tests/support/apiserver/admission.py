@@ -1,7 +1,5 @@
 """A registry with admission policies and webhooks."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from typing import Any

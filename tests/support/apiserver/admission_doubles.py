@@ -1,7 +1,5 @@
 """In-process admission webhooks, and builders for webhook configurations and policies."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Registers an extension API server with crdkit, and sends requests through the proxy."""
 
-from __future__ import annotations
-
 import http.client
 import ssl
 from contextlib import closing

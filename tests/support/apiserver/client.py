@@ -1,7 +1,5 @@
 """A client that calls the ASGI application directly."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from typing import Any, Self

@@ -1,7 +1,5 @@
 """An in-process conversion webhook and objects to convert."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable

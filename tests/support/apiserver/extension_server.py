@@ -1,7 +1,5 @@
 """An HTTPS server that records its requests, and acts as an extension API server or as a kubelet."""
 
-from __future__ import annotations
-
 import json
 import queue
 import socket

@@ -1,7 +1,5 @@
 """Helpers that run a sequence of writes on one custom resource and inspect its managedFields."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection, Coroutine, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """CRDs for the discovery and OpenAPI tests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from crdkit.apiextensions.crd.model import CRD

@@ -1,7 +1,5 @@
 """Short requests for built-in objects, addressed by kind."""
 
-from __future__ import annotations
-
 from crdkit.apiserver.resources.registry import Registry
 from tests.support.apiserver.registry import MERGE, Api, ApiResponse, Json
 

@@ -1,7 +1,5 @@
 """Gives the user of a test's requests a fixed set of permissions."""
 
-from __future__ import annotations
-
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import AlwaysAllow, Decision
 from crdkit.apiserver.auth.user import User

@@ -1,7 +1,5 @@
 """Builds pod specs from YAML fragments, and sends requests for pods."""
 
-from __future__ import annotations
-
 import yaml
 
 from crdkit.apimachinery.meta.types import Json, JsonObject

@@ -1,7 +1,5 @@
 """A store of roles and bindings."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from crdkit.apimachinery.gocompat import json

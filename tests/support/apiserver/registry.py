@@ -1,7 +1,5 @@
 """A registry that takes requests without HTTP, and a CRD for kilns."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Decodes and validates objects of built-in kinds with their strategies, without a server."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import V1_36, KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds

@@ -1,7 +1,5 @@
 """Requests for Services, and registries that share a store."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 

@@ -1,7 +1,5 @@
 """An HTTPS webhook server that runs on the test's event loop, and certificates for it."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable
@@ -63,7 +61,7 @@ class WebhookServer:
                 await writer.drain()
                 if b"Connection: close" in response:
                     return
-        except (OSError, asyncio.IncompleteReadError):
+        except OSError, asyncio.IncompleteReadError:
             pass
         finally:
             self._writers.discard(writer)

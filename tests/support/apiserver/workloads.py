@@ -1,7 +1,5 @@
 """Minimal workloads, and a client for one object."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from tests.support.apiserver.registry import MERGE, Api, ApiResponse
 

@@ -1,7 +1,5 @@
 """Helpers that compile and evaluate expressions, by default for the default Kubernetes version."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Converts syntax trees back to strings."""
 
-from __future__ import annotations
-
 from crdkit.cel.ast import (
     Call,
     Comprehension,

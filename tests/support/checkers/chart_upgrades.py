@@ -3,8 +3,6 @@
 Each row has its own CRD, which gains a field in the new chart. Many rows can therefore share one pair of charts.
 """
 
-from __future__ import annotations
-
 import json
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Builders for charts and releases, and a Helm and OCI repository on loopback."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import json
@@ -11,11 +9,10 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any
+from typing import Any, override
 
 import pytest
 import yaml
-from typing_extensions import override
 
 from tests.support.checkers.repository import obj
 

@@ -1,7 +1,5 @@
 """Small CRDs with conversion functions. Each in `BROKEN` has one bug that operators have shipped."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """Loads a CRD in the form that the checkers take."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import crdkit

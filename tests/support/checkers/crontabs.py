@@ -1,7 +1,5 @@
 """Builders for a small CronTab CRD and its custom resources."""
 
-from __future__ import annotations
-
 from typing import Any
 
 SPEC = {

@@ -1,7 +1,5 @@
 """Charts with hooks, sorted by whether Helm 3.19 and 4.2 can install them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.checkers.repository import obj, stream

@@ -1,7 +1,5 @@
 """Builders for the input of the validator."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """A CRD with two versions and a conversion webhook on a running server, for tests of the storage migration."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager

@@ -1,7 +1,5 @@
 """Reads output as a terminal, a CI runner or a Markdown renderer would."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

@@ -1,7 +1,5 @@
 """A cluster that the remote client connects to."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any

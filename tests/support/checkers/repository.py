@@ -1,7 +1,5 @@
 """Builders for small repositories, and shortcuts for reading them."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Fixtures for the tests of the sandbox around Helm and kustomize."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The verdict on a change to the schema of a CRD."""
 
-from __future__ import annotations
-
 from crdkit.checkers.diff.changes import Verdict
 from crdkit.checkers.diff.release.crds import diff_crds
 from tests.support.checkers.crds import load_crd

@@ -1,7 +1,5 @@
 """A CRD in apiextensions.k8s.io/v1beta1, and the same in v1."""
 
-from __future__ import annotations
-
 OLD = """\
 # Copyright of someone
 apiVersion: v1

@@ -1,7 +1,5 @@
 """Changes to the versions and subresources of a CRD."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.diff.release.crds import diff_crds
 from tests.support.checkers.crds import load_crd

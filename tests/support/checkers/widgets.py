@@ -1,7 +1,5 @@
 """Shorthand for writing schemas, and CRDs of the kind Widget."""
 
-from __future__ import annotations
-
 from functools import partial
 
 PRESERVE = {"x-kubernetes-preserve-unknown-fields": True}

@@ -1,7 +1,5 @@
 """Runs a command in this process."""
 
-from __future__ import annotations
-
 import gc
 import json
 import signal

@@ -1,7 +1,5 @@
 """Runs ``crdkit diff`` on files."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Runs Helm against a server."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from dataclasses import dataclass

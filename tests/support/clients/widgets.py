@@ -1,7 +1,5 @@
 """The Widget CRD used by the client tests."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 GROUP: Final = "example.com"

@@ -1,7 +1,5 @@
 """Trace files for the viewer: that of a real failed test, and made-up ones."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Run ``crdkit ui`` as a subprocess, and find a browser for it."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -4,8 +4,6 @@ Revisions give the order of that sequence, so no search is needed. Every write i
 state that it replaces and not by its value, which another client may have written too.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict

@@ -1,7 +1,5 @@
 """Clients that read, write and watch a few objects, and record what they see."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import json

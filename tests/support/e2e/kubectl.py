@@ -1,7 +1,5 @@
 """Run the real kubectl against a test server."""
 
-from __future__ import annotations
-
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path

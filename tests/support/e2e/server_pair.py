@@ -1,7 +1,5 @@
 """Two servers that share an etcd, and client helpers for the failover tests."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Mapping, Sequence

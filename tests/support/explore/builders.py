@@ -1,7 +1,5 @@
 """Builds transcripts by hand, for the cases that the small operators do not produce."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Runs ``crdkit explore`` on the Kite operator, with short periods, since it has no timers."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """Keeps the results of real runs as test data, and reports on such results without running an operator."""
 
-from __future__ import annotations
-
 import gzip
 import pickle
 from pathlib import Path

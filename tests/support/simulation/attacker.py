@@ -4,8 +4,6 @@ It checks that a file is a decoy before it changes it, and it only opens the ker
 Its argument is its role, such as ``main`` or ``probe``.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import fcntl

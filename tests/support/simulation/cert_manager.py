@@ -1,7 +1,5 @@
 """The issuers and certificates of the simulated cert-manager."""
 
-from __future__ import annotations
-
 from base64 import b64decode
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A server with a simulated cluster, and the state of its objects."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A command that leaves a daemon behind."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from scripts.support.waiting import wait_until

@@ -5,8 +5,6 @@ visible. It has its own interpreter, /dev/null, terminals, session keyring and s
 changes only those. Creating it needs root.
 """
 
-from __future__ import annotations
-
 import ctypes
 import importlib
 import json

@@ -1,7 +1,5 @@
 """Pods, Services and workloads whose containers are programs."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from pathlib import Path

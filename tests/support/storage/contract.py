@@ -1,7 +1,5 @@
 """The contract that every driver must meet."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 

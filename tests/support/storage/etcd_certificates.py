@@ -1,7 +1,5 @@
 """The certificates of an etcd that requires TLS."""
 
-from __future__ import annotations
-
 import datetime as dt
 import ipaddress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A state machine that compares a driver with a simple model of a store."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import tempfile

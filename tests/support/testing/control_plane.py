@@ -1,7 +1,5 @@
 """Start the stand-ins with the files and flags that envtest and fabric8 use."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 import subprocess

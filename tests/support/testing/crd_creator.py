@@ -1,7 +1,5 @@
 """A shell script that acts as an operator which creates its CRDs, the second only in reaction to a Shop."""
 
-from __future__ import annotations
-
 import json
 
 from tests.support.checkers.hooks import CRD

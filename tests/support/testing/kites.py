@@ -1,7 +1,5 @@
 """A CRD and custom resources for the tests of the testing API."""
 
-from __future__ import annotations
-
 from typing import Any
 
 CRD = """

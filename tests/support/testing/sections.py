@@ -1,7 +1,5 @@
 """Builds sections of a trace line by line, so that a test can choose their times."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, Final

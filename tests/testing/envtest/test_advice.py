@@ -1,7 +1,5 @@
 """The message of ``crdkit envtest`` for a command that never started crdkit."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The translation of kube-apiserver's flags."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The stand-in for kind that ``crdkit run --fake-kind`` provides."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

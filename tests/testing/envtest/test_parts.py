@@ -1,7 +1,5 @@
 """The summary and the one trace of a suite with several servers."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import subprocess

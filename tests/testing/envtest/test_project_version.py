@@ -1,7 +1,5 @@
 """The Kubernetes version that ``crdkit envtest`` takes from a project."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The stand-in programs, driven as envtest and fabric8's kube-api-test drive them."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

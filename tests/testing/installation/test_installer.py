@@ -1,7 +1,5 @@
 """`Server.apply` runs the hooks of charts, and loads no more than its input needs."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

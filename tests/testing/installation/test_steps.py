@@ -1,7 +1,5 @@
 """The steps that install some manifests."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What a summary says about the object or the list of a wait."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 import pytest

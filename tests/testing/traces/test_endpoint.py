@@ -1,7 +1,5 @@
 """A test in any language asks for its own summary."""
 
-from __future__ import annotations
-
 import shlex
 import subprocess
 import sys

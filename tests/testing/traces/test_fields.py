@@ -1,7 +1,5 @@
 """The words for the fields of a write."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.testing.traces.fields import Field, describe_fields
 

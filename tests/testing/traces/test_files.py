@@ -1,7 +1,5 @@
 """Where traces are saved, and who can read them."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The order of a summary, what shares a line, and what is only counted."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

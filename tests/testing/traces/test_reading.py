@@ -1,7 +1,5 @@
 """Reading trace files, also damaged and foreign ones."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """No value of a Secret, token or key reaches a summary or a trace file."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Callable

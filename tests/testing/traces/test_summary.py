@@ -1,7 +1,5 @@
 """The facts that a server reports after the ordinary mistakes of an operator."""
 
-from __future__ import annotations
-
 import json
 import re
 import threading

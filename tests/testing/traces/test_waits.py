@@ -1,7 +1,5 @@
 """The periods that count as waits."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

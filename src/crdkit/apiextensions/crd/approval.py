@@ -1,7 +1,5 @@
 """The approval annotation that CRDs in the k8s.io and kubernetes.io groups need (KEP-2337)."""
 
-from __future__ import annotations
-
 import enum
 from typing import Final, NamedTuple
 

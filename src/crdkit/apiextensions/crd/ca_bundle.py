@@ -1,7 +1,5 @@
 """The CA bundle of a conversion webhook, which must be valid for the CRD to become established."""
 
-from __future__ import annotations
-
 import base64
 
 from crdkit.apimachinery.meta.features import Feature

@@ -1,7 +1,5 @@
 """Reading and setting ``status.conditions``."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta.conditions import find_condition

@@ -1,7 +1,5 @@
 """Decodes the JSON of a CRD as kube-apiserver does: checks field types, and drops unknown and empty fields."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Fills in the fields that a CRD may omit, such as ``spec.names.listKind`` and ``spec.conversion.strategy``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Updates to a CRD's status during a storage version migration (KEP-4192)."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.crd.conditions import Condition, with_conditions

@@ -1,7 +1,5 @@
 """Decides which of a CRD's names are accepted, given those that other CRDs in its API group already use."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

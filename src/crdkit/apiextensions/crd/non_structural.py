@@ -1,7 +1,5 @@
 """The NonStructuralSchema condition, which marks CRDs created through v1beta1 that v1 would reject."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.crd.conditions import Condition

@@ -1,7 +1,5 @@
 """The fields of a CRD that the server sets on a write: its status and generation."""
 
-from __future__ import annotations
-
 from crdkit.apiextensions.crd.decoding import normalize
 from crdkit.apiextensions.crd.defaulting import storage_versions
 from crdkit.apimachinery.meta.types import JsonObject

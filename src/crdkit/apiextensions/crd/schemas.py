@@ -1,7 +1,5 @@
 """Traversal of the OpenAPI schemas in a decoded CRD."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

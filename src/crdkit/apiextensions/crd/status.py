@@ -4,8 +4,6 @@ Each function computes one write of kube-apiserver's CRD controllers, so that wa
 a shallow copy of the CRD, or None if there is nothing to write. ``now`` is an RFC 3339 timestamp.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Converts CRDs from apiextensions.k8s.io/v1beta1 to v1, because kube-apiserver stores them in etcd as v1beta1."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject

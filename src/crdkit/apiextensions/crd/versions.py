@@ -1,7 +1,5 @@
 """The priority order of API version names ("Version priority" in the Kubernetes documentation on CRD versioning)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

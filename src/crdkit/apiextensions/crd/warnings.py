@@ -1,7 +1,5 @@
 """The warnings returned when a CRD is created or updated."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from crdkit.apiextensions.crd.schemas import all_nodes

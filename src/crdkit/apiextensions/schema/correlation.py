@@ -3,8 +3,6 @@
 Ratcheting (KEP-4008) needs it to tolerate invalid values that did not change, and CEL rules read it as ``oldSelf``.
 """
 
-from __future__ import annotations
-
 from itertools import repeat
 from typing import Final
 

@@ -3,8 +3,6 @@
 This is needed because CRD validation lets such fields through under additionalProperties and in embedded metadata.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from crdkit.apiextensions.schema.embedded import EmbeddedResources

@@ -1,7 +1,5 @@
 """Normalization and validation of the apiVersion, kind and metadata of ``x-kubernetes-embedded-resource`` values."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

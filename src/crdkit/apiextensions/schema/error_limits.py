@@ -4,8 +4,6 @@ A small object can cause a huge response: each two-byte list item may be an erro
 path. Errors beyond the limit are omitted. The first is always kept, so the object is still rejected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

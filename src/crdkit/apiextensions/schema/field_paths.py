@@ -4,8 +4,6 @@ CRDs use such paths in ``selectableFields`` and in the ``fieldPath`` of a valida
 are kube-apiserver's, so this cannot use the parser of crdkit's own options.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple

@@ -3,8 +3,6 @@
 Those messages show its internal Go structs, so this module describes the names, types and order of their fields.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import Final, NamedTuple
 

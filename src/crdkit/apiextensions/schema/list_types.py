@@ -1,7 +1,5 @@
 """Duplicate detection in lists whose ``x-kubernetes-list-type`` is ``set`` or ``map``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from crdkit.apiextensions.schema.structural import Structural

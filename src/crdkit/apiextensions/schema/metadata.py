@@ -1,9 +1,7 @@
 """Checks the field types in a custom resource's metadata, and drops unknown and empty fields such as ``labels: {}``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt, rfc3339
 from crdkit.apimachinery.gocompat.lru import cache_short_strings
@@ -14,7 +12,7 @@ from crdkit.apimachinery.scheme.decode_errors import DecodeError
 from crdkit.apimachinery.scheme.decoding import decode
 from crdkit.apimachinery.scheme.types import OBJECT_META
 
-_Predicate: TypeAlias = Callable[[Json], bool]
+type _Predicate = Callable[[Json], bool]
 _STRING_FIELDS: Final = frozenset(("name", "namespace", "generateName", "uid", "resourceVersion"))
 _STRING_TYPE: Final = frozenset((str,))
 _UNSET_CREATION_TIME: Final = {"creationTimestamp": None}

@@ -1,7 +1,5 @@
 """Matching of the ``pattern`` keyword with RE2, which has Go's syntax and runs in linear time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 from weakref import WeakValueDictionary

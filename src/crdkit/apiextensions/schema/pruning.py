@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.schema.error_limits import limit_paths

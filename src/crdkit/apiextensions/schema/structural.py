@@ -1,7 +1,5 @@
 """The structural schema: an OpenAPI v3 schema as a tree of typed nodes (KEP-2335)."""
 
-from __future__ import annotations
-
 import builtins
 from collections.abc import Mapping
 from dataclasses import field

@@ -1,7 +1,5 @@
 """Searches an object for fields with a certain sort of schema, such as all lists declared as sets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from crdkit.apiextensions.schema.structural import Structural

@@ -4,8 +4,6 @@ Go rejects a negative serial number, but accepts zero, which many generated CAs 
 ``cryptography`` has deprecated both, so it is given a copy of the certificate with another number.
 """
 
-from __future__ import annotations
-
 import ssl
 from contextlib import suppress
 from typing import Final, NamedTuple
@@ -46,7 +44,7 @@ class Certificate(NamedTuple):
                 self.fields.verify_directly_issued_by(ca.fields)
             else:
                 _verify(self.fields, signed_data, ca.fields)
-        except (ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm):
+        except ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm:
             return False
         return True
 

@@ -1,7 +1,5 @@
 """Parsing of durations such as ``1h30m``, with the syntax and error messages of Go's time.ParseDuration."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from typing import Final

@@ -1,7 +1,5 @@
 """Go's formatting of values (strconv, fmt and encoding/json), as it appears in kube-apiserver's messages."""
 
-from __future__ import annotations
-
 import math
 import re
 from dataclasses import dataclass

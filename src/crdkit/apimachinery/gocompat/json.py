@@ -5,8 +5,6 @@ become U+FFFD, and the last of duplicate fields wins. orjson does the work; `jso
 input and duplicate fields, which need Go's messages.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 from typing import Any, Final
@@ -65,7 +63,7 @@ def decode_strict(data: bytes) -> tuple[Any, list[str]]:
         unique = data.startswith(encoded) or (
             encoded.count(b":") == data.count(b":") and not (ord("\\") in data and _ESCAPED_COLON.search(data))
         )
-    except (orjson.JSONDecodeError, orjson.JSONEncodeError):
+    except orjson.JSONDecodeError, orjson.JSONEncodeError:
         value, unique = None, False
     return (value, []) if unique else json_scanner.scan(decode_utf8(data))
 

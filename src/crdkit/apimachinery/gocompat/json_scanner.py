@@ -3,8 +3,6 @@
 It is slow, so it runs only on documents that orjson rejects or that may have duplicate keys.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Any, Final

@@ -1,21 +1,16 @@
 """A least-recently-used cache bounded in bytes, for keys or values whose size a client controls."""
 
-from __future__ import annotations
-
 import functools
 import threading
 from collections import OrderedDict
 from collections.abc import Callable, Hashable
-from typing import Final, Generic, TypeVar
-
-K = TypeVar("K", bound=Hashable)
-V = TypeVar("V")
+from typing import Final
 
 ENTRY_OVERHEAD: Final = 256
 """Bytes charged for each entry in addition to its size, so that the number of entries is bounded too."""
 
 
-class LRUCache(Generic[K, V]):
+class LRUCache[K: Hashable, V]:
     """A thread-safe cache that evicts the least recently used entries to stay within ``max_bytes``."""
 
     def __init__(self, max_bytes: int) -> None:
@@ -64,7 +59,7 @@ class LRUCache(Generic[K, V]):
             self.used_bytes = 0
 
 
-def cache_short_strings(function: Callable[[str], V]) -> Callable[[str], V]:
+def cache_short_strings[V](function: Callable[[str], V]) -> Callable[[str], V]:
     """Memoize a function of one string, for the 2,048 most recent arguments of at most 256 characters."""
     cached = functools.lru_cache(maxsize=2048)(function)
 

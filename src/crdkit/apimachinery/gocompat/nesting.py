@@ -3,8 +3,6 @@
 kube-apiserver allows 10,000 levels. crdkit allows fewer because it walks values recursively.
 """
 
-from __future__ import annotations
-
 import sys
 from typing import Final
 

@@ -1,7 +1,5 @@
 """URL parsing and formatting with the behaviour and error messages of Go's net/url."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Final, NamedTuple

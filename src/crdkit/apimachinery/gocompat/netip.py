@@ -1,7 +1,5 @@
 """IP address and prefix parsing with the error messages of Go's net/netip."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat.fmt import quote

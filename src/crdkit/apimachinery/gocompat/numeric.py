@@ -1,7 +1,5 @@
 """Numbers as Go handles them: parsing of int64 strings, and whole floats that become integers in JSON."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 from typing import Any, Final
 

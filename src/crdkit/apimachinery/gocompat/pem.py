@@ -1,7 +1,5 @@
 """Finds the PEM blocks (RFC 7468), such as certificates, in a file's content, ignoring any text between them."""
 
-from __future__ import annotations
-
 import base64
 from typing import NamedTuple
 

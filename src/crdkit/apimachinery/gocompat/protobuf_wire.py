@@ -1,7 +1,5 @@
 """The protobuf wire format (https://protobuf.dev/programming-guides/encoding/), with Go's error messages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, Final
 

@@ -3,8 +3,6 @@
 Some very large patterns that Go accepts are rejected, because compiling them would stall all Python threads.
 """
 
-from __future__ import annotations
-
 import re
 import threading
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Parsing and normalization of the RFC 3339 timestamps in Kubernetes objects, with Go's error messages."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 from typing import Final
@@ -60,7 +58,7 @@ def _parse(string: str, layout: str) -> datetime:
         if match[8] != "Z":
             offset = timedelta(hours=int(match[8][1:3]), minutes=int(match[8][4:]))
             time = time + offset if match[8][0] == "-" else time - offset
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise parse_error(string, layout) from None
     return time
 

@@ -1,7 +1,5 @@
 """Base64 decoding as in Go's base64.StdEncoding, which skips line breaks and requires padding."""
 
-from __future__ import annotations
-
 import base64
 from contextlib import suppress
 from typing import Final

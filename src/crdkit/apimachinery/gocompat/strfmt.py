@@ -3,8 +3,6 @@
 They accept the same strings as the strfmt package of kube-openapi.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads ``status.conditions``, which has the same form in all kinds."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.types import JsonObject
 
 

@@ -3,8 +3,6 @@
 A field error is kept as data and formatted only when it is reported, because the wording depends on the release.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Sequence
 from dataclasses import field

@@ -4,8 +4,6 @@ No other module compares versions. The built-in kinds, fields and feature gates 
 of `crdkit.apimachinery.scheme`. ``docs/development/releases.md`` describes how to add a release.
 """
 
-from __future__ import annotations
-
 import enum
 from typing import Final, NamedTuple
 

@@ -3,21 +3,17 @@
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from itertools import islice
-from typing import TypeVar
-
-_Item = TypeVar("_Item")
-_Key = TypeVar("_Key", bound=Hashable)
 
 
-def grouped(items: Iterable[_Item], key: Callable[[_Item], _Key]) -> dict[_Key, list[_Item]]:
+def grouped[Item, Key: Hashable](items: Iterable[Item], key: Callable[[Item], Key]) -> dict[Key, list[Item]]:
     """Return the items by their keys, both in their original order."""
-    groups: dict[_Key, list[_Item]] = {}
+    groups: dict[Key, list[Item]] = {}
     for item in items:
         groups.setdefault(key(item), []).append(item)
     return groups
 
 
-def interleaved(groups: Iterable[Iterable[_Item]]) -> Iterator[_Item]:
+def interleaved[Item](groups: Iterable[Iterable[Item]]) -> Iterator[Item]:
     """Yield one item from each group in rotation, so that a long group does not delay the others."""
     pending = deque(iter(group) for group in groups)
     while pending:

@@ -1,7 +1,5 @@
 """Latency histograms that can be updated without importing the Prometheus client."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence
 

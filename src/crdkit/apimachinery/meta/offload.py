@@ -4,8 +4,6 @@ Threads share the GIL, so they add fairness, not throughput. They do not help wi
 such as an `re` match: bound the input of such a call instead.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from bisect import bisect_left
@@ -13,11 +11,8 @@ from collections.abc import Callable, Coroutine, Generator, Hashable
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import copy_context
 from functools import cache, partial
-from typing import Any, Final, Generic, ParamSpec, TypeVar
+from typing import Any, Final
 from weakref import WeakValueDictionary
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 SMALL_YAML: Final = 4 * 1024
 SMALL_JSON: Final = 128 * 1024
@@ -41,17 +36,19 @@ def is_large(data: bytes) -> bool:
     return len(data) > SMALL_JSON
 
 
-async def run_in_thread(function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+async def run_in_thread[**P, T](function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
     """Call a function in a worker thread. Use this for work that may take more than about 20 ms."""
     return await _run(_pool("worker", WORKERS), partial(function, *args, **kwargs))
 
 
-async def run_in_thread_if(large: bool, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+async def run_in_thread_if[**P, T](large: bool, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
     """Call a function in a worker thread if ``large`` is true, and directly otherwise."""
     return await run_in_thread(function, *args, **kwargs) if large else function(*args, **kwargs)
 
 
-async def run_by_size(queue: Hashable, size: int, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+async def run_by_size[**P, T](
+    queue: Hashable, size: int, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs
+) -> T:
     """Call a function in a worker thread that is chosen by ``size``, the number of bytes it will process.
 
     Each range of sizes has its own threads, so small inputs never wait for large ones. Within a range, calls with
@@ -66,7 +63,7 @@ async def run_by_size(queue: Hashable, size: int, function: Callable[P, T], /, *
         return await _run(pool, partial(function, *args, **kwargs))
 
 
-async def run_coroutine_in_thread(coroutine: Coroutine[Any, Any, T]) -> T:
+async def run_coroutine_in_thread[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Run a CPU-bound coroutine in worker threads and return its result.
 
     The threads have no event loop, so the coroutine may wait for I/O only through `run_on_event_loop`. Raises
@@ -86,7 +83,7 @@ async def run_coroutine_in_thread(coroutine: Coroutine[Any, Any, T]) -> T:
     return outcome
 
 
-async def run_on_event_loop(call: Callable[[], Coroutine[Any, Any, T]]) -> T:
+async def run_on_event_loop[T](call: Callable[[], Coroutine[Any, Any, T]]) -> T:
     """Await ``call()``, which needs the event loop, even if the caller was started by `run_coroutine_in_thread`.
 
     The worker thread is free in the meantime, so a slow webhook does not hold up other work.
@@ -94,7 +91,7 @@ async def run_on_event_loop(call: Callable[[], Coroutine[Any, Any, T]]) -> T:
     return await (call() if has_event_loop() else _LoopCall(call))
 
 
-class _LoopCall(Generic[T]):
+class _LoopCall[T]:
     """An awaitable that suspends a coroutine in a worker thread until the event loop has run ``call`` for it."""
 
     def __init__(self, call: Callable[[], Coroutine[Any, Any, T]]) -> None:
@@ -105,7 +102,7 @@ class _LoopCall(Generic[T]):
         return finished.result()
 
 
-def _resume(coroutine: Coroutine[Any, Any, T], finished: asyncio.Task[Any] | None) -> T | _LoopCall[Any]:
+def _resume[T](coroutine: Coroutine[Any, Any, T], finished: asyncio.Task[Any] | None) -> T | _LoopCall[Any]:
     """Run a coroutine until it returns a result or requests a call on the event loop, and return either.
 
     ``finished`` is the task that ran the previous such call, or None at the start.
@@ -135,13 +132,13 @@ def has_event_loop() -> bool:
     return True
 
 
-async def _run(pool: ThreadPoolExecutor, call: Callable[[], T]) -> T:
+async def _run[T](pool: ThreadPoolExecutor, call: Callable[[], T]) -> T:
     if not has_event_loop():  # already in a worker thread
         return call()
     return await asyncio.get_running_loop().run_in_executor(pool, copy_context().run, call)
 
 
-def run_sync(coroutine: Coroutine[Any, Any, T]) -> T:
+def run_sync[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine without an event loop and return its result. Raises `RuntimeError` if it waits for anything."""
     if not isinstance(outcome := _resume(coroutine, None), _LoopCall):
         return outcome

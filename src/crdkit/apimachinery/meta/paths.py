@@ -7,17 +7,13 @@ Other syntaxes belong to the Kubernetes API, and are read where the server needs
 JSONPath, the ``fieldPath`` of a validation rule, the paths of the scale subresource, and those of managedFields.
 """
 
-from __future__ import annotations
-
 import enum
 import json
 import re
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
 from functools import cache
-from typing import Final, SupportsIndex, TypeAlias, overload
-
-from typing_extensions import override
+from typing import Final, SupportsIndex, overload, override
 
 from crdkit.apimachinery.meta.types import ABSENT, Json
 
@@ -52,7 +48,7 @@ class Wildcard(enum.Enum):
 
 ANY_ITEM: Final = Wildcard.ANY_ITEM
 ANY_KEY: Final = Wildcard.ANY_KEY
-PathStep: TypeAlias = str | int | Key | Wildcard
+type PathStep = str | int | Key | Wildcard
 """The name of a field, the index of a list item, a `Key` or a `Wildcard`."""
 
 
@@ -113,7 +109,7 @@ METADATA: Final = ROOT / "metadata"
 SPEC: Final = ROOT / "spec"
 STATUS: Final = ROOT / "status"
 
-LinkedPath: TypeAlias = "tuple[LinkedPath, str | int] | None"
+type LinkedPath = tuple[LinkedPath, str | int] | None
 """A parent and a step. Pruning and validation visit every value of a request, and this needs no call to build."""
 
 

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity/.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from decimal import Decimal

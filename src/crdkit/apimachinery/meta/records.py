@@ -1,23 +1,19 @@
 """Dataclasses that are cheap to define, to keep start-up fast."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import Field, dataclass, field, fields
 from operator import attrgetter
-from typing import Any, TypeVar, dataclass_transform, overload
-
-T = TypeVar("T")
+from typing import Any, dataclass_transform, overload
 
 
 @overload
-def record(cls: type[T], /) -> type[T]: ...
+def record[T](cls: type[T], /) -> type[T]: ...
 @overload
-def record(
+def record[T](
     *, frozen: bool = True, eq: bool = True, slots: bool = True, kw_only: bool = False
 ) -> Callable[[type[T]], type[T]]: ...
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
-def record(
+def record[T](
     cls: type[T] | None = None, /, *, frozen: bool = True, eq: bool = True, slots: bool = True, kw_only: bool = False
 ) -> type[T] | Callable[[type[T]], type[T]]:
     """Turn a class into a dataclass that is frozen and has slots by default. The options are those of `dataclass`.

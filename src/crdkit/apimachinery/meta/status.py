@@ -1,7 +1,5 @@
 """Status objects and the exceptions that carry them to the client (apimachinery's api/errors)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from crdkit.apimachinery.gocompat import fmt

@@ -1,7 +1,5 @@
 """Recognizes the messages with which an API server reports stored objects that it cannot convert."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The current time of a server, and times in the format of metav1.Time."""
 
-from __future__ import annotations
-
 import time
 from contextvars import ContextVar
 from functools import lru_cache

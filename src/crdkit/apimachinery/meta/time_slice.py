@@ -1,18 +1,14 @@
 """Cooperative scheduling for long loops that have to run on the event loop."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from time import perf_counter
-from typing import Final, Generic, Self, TypeVar
+from typing import Final, Self
 
 SLICE_SECONDS: Final = 0.005
 
-T = TypeVar("T")
 
-
-class _TimeSliced(Generic[T]):
+class _TimeSliced[T]:
     # Not an async generator, which would have to be closed when a loop exits early.
 
     def __init__(self, items: Iterable[T]) -> None:
@@ -31,7 +27,7 @@ class _TimeSliced(Generic[T]):
         raise StopAsyncIteration
 
 
-def time_sliced(items: Iterable[T]) -> _TimeSliced[T]:
+def time_sliced[T](items: Iterable[T]) -> _TimeSliced[T]:
     """Wrap ``items`` for ``async for``, so that a long CPU-bound loop lets other tasks run every few milliseconds.
 
     Those tasks run between items, so pass a copy of any collection that they may modify.

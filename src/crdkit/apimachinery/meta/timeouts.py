@@ -3,8 +3,6 @@
 `asyncio.timeout` starts and cancels a timer each time, which would be a tenth of the cost of a GET request.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from time import monotonic

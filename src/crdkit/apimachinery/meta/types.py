@@ -1,14 +1,12 @@
 """The types of decoded JSON."""
 
-from __future__ import annotations
-
 import enum
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
-Json: TypeAlias = Any
+type Json = Any
 """A dict, list, str, int (within int64), float, bool or None."""
 
-JsonObject: TypeAlias = dict[str, Any]
+type JsonObject = dict[str, Any]
 
 
 class Absent(enum.Enum):

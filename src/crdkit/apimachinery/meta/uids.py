@@ -1,7 +1,5 @@
 """Object UIDs and other random identifiers."""
 
-from __future__ import annotations
-
 import os
 
 

@@ -3,8 +3,6 @@
 `value_at` and its variants read a constant series of names, without the cost of a `FieldPath`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import orjson

@@ -1,7 +1,5 @@
 """The Kubernetes releases that crdkit can emulate."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Callable

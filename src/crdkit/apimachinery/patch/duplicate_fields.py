@@ -3,8 +3,6 @@
 For example, setting ``/spec`` to ``{"a": 1, "a": 2}`` gives ``duplicate field "spec.a"``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

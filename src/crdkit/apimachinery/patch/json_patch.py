@@ -3,8 +3,6 @@
 Negative list indexes count from the end, and reading a missing field gives null.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final

@@ -3,8 +3,6 @@
 It deviates from the RFC as kube-apiserver does: the patch ``{"a": [{"b": null}]}`` sets the list ``a`` to ``[{}]``.
 """
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.types import Json, JsonObject
 
 

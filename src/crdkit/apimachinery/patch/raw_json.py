@@ -4,14 +4,12 @@ kube-apiserver patches JSON text, while crdkit patches parsed values. The differ
 operations compare spellings, and some errors quote the patched object with its spelling and key order.
 """
 
-from __future__ import annotations
-
 import json
 import json.decoder
 import json.scanner
 import re
 from contextlib import suppress
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.fmt import Ordered, Rendered
@@ -20,7 +18,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.patch import json_patch, merge_patch
 
-_PathTree: TypeAlias = dict[str, "_PathTree"]
+type _PathTree = dict[str, _PathTree]
 
 _MAX_BYTES: Final = 100_000
 """The literals of a larger patch are not preserved, because parsing them is slow."""

@@ -3,16 +3,14 @@
 See https://kubernetes.io/docs/tasks/manage-kubernetes-objects/update-api-object-kubectl-patch/.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Hashable, Mapping
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import Json, JsonObject
 
-MergeKeys: TypeAlias = Mapping[str, str]
+type MergeKeys = Mapping[str, str]
 """The merge key of each merged list, by its path without indexes (``spec.ports``); empty for a list of scalars.
 
 The path of a map is present if the map is replaced instead of merged.

@@ -4,8 +4,6 @@ There are two wordings: that of Go's encoding/json for request bodies, and that 
 converter for the result of a strategic merge patch.
 """
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.errors import FieldWarning
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json

@@ -1,11 +1,9 @@
 """The base class of the JSON decoders for built-in types, and the state that tracks their field path and errors."""
 
-from __future__ import annotations
-
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Container, Iterable, Iterator
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.json_scanner import DuplicateField
@@ -68,7 +66,7 @@ class FieldStep(NamedTuple):
     embedded_in: tuple[str, ...]
 
 
-PathStep: TypeAlias = FieldStep | str | int
+type PathStep = FieldStep | str | int
 """A struct field, map key or list index."""
 
 

@@ -1,14 +1,10 @@
 """JSON decoders for Go's primitives, slices, maps and structs."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Callable, Mapping
 from decimal import Decimal
 from functools import cached_property
-from typing import Final, TypeAlias
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import std_base64
 from crdkit.apimachinery.gocompat.numeric import round_trip
@@ -164,7 +160,7 @@ class MapDecoder(Decoder):
         return None if state.as_stored and not result else result
 
 
-_FieldPlan: TypeAlias = tuple[int, type | None, Callable[[Json, DecodeState], Json], FieldStep, bool]
+type _FieldPlan = tuple[int, type | None, Callable[[Json, DecodeState], Json], FieldStep, bool]
 """A struct field's output position, `Decoder.passthrough`, decode method, path step and whether it is dropped if empty.
 
 A named tuple would take several times as long to unpack.

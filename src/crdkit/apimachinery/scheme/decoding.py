@@ -1,13 +1,9 @@
 """Checks and normalizes the JSON of built-in kinds such as Pod, with the same results and errors as kube-apiserver."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable, Iterable, Mapping
 from functools import cache, partial
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import rfc3339
 from crdkit.apimachinery.gocompat.lru import cache_short_strings

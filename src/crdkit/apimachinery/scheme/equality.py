@@ -1,7 +1,5 @@
 """Compares parts of built-in objects by meaning (``1000m`` equals ``1``), to see whether an update changes them."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.quantity import parse_quantity
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.version import KubeVersion

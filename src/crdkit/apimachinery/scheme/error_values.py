@@ -3,8 +3,6 @@
 kube-apiserver prints its internal types, such as ``apps.Deployment``, which `internal_types` describes.
 """
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
 from datetime import datetime

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/command-line-tools-reference/feature-gates/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cache
 from typing import NamedTuple

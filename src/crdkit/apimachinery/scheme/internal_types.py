@@ -1,7 +1,5 @@
 """How kube-apiserver's internal types, which error messages print, differ from the public types of the same names."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import cache

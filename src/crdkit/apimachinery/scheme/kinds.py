@@ -1,7 +1,5 @@
 """The built-in kinds with their resource names, verbs, subresources and storage keys, from ``data/resources.txt``."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from functools import cache

@@ -1,7 +1,5 @@
 """Finds which lists of a built-in kind a strategic merge patch merges item by item, and the key that matches items."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import cache
 

@@ -1,7 +1,5 @@
 """Builds the OpenAPI v3 schemas of built-in types, without their descriptions, for publishing and server-side apply."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cache
 from typing import Final

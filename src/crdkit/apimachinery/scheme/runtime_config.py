@@ -1,7 +1,5 @@
 """kube-apiserver's ``--feature-gates`` and ``--runtime-config`` options, which turn features and APIs on or off."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from typing import Final

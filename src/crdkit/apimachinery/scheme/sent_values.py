@@ -4,20 +4,16 @@ These are empty lists and maps, and the spelling of quantities such as ``1024Mi`
 they make an atomic list count as changed in managedFields.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from typing import Any, TypeAlias
-
-from typing_extensions import override
+from typing import Any, override
 
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 
-SentValues: TypeAlias = Mapping[FieldPath, Json]
+type SentValues = Mapping[FieldPath, Json]
 """The values that decoding has dropped or respelled, by path."""
-_Values: TypeAlias = list[tuple[tuple[Any, ...], Json]]
+type _Values = list[tuple[tuple[Any, ...], Json]]
 
 
 class _Struct(dict[str, Any]):

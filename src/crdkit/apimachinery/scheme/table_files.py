@@ -1,7 +1,5 @@
 """Parses the files in ``scheme/data`` that describe built-in types. See docs/development/adding-a-kind.md."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Reads the kind and apiVersion from parsed JSON or YAML, with kube-apiserver's errors if they are malformed."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json

@@ -4,8 +4,6 @@ A type's ``name`` includes its package, as in ``core.v1.Pod``. A parameter calle
 primitives, slices and maps, such as ``string`` or ``[]core.v1.Pod``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import cache

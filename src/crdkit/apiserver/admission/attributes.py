@@ -1,7 +1,5 @@
 """The description of a request that admission plugins receive."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import field
 from typing import Final, NamedTuple, Protocol

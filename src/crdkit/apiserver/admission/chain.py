@@ -1,9 +1,7 @@
 """Run the admission plugins in kube-apiserver's order: in each phase, policies come before webhooks."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.grouping import grouped
@@ -24,16 +22,13 @@ from crdkit.apiserver.admission.webhooks.mutating import run_mutating_webhooks
 from crdkit.apiserver.admission.webhooks.validating import run_validating_webhooks
 from crdkit.apiserver.admission.webhooks.webhook import Webhook
 
-T = TypeVar("T")
-P = TypeVar("P", bound=Policy)
-
 # These exemptions ensure that a broken webhook or policy can be removed, and cannot disable authorization checks.
 _POLICIES: Final = frozenset(GroupResource(kind.group, kind.plural) for kind in KINDS if kind not in WEBHOOK_KINDS)
 _CONFIGURATION: Final = frozenset(GroupResource(kind.group, kind.plural) for kind in KINDS)
 _REVIEW_GROUPS: Final = ("authentication.k8s.io", "authorization.k8s.io")
 
 
-class _Instances(Generic[T]):
+class _Instances[T]:
     """A cache of the policies, bindings or webhooks built from the stored objects of one kind.
 
     An entry is rebuilt only when its object changes, so compiled CEL expressions are reused.
@@ -55,7 +50,7 @@ class _Instances(Generic[T]):
         return [instance for _, instance in self._built.values()]
 
 
-class _Phase(Generic[P]):
+class _Phase[P: Policy]:
     """The active policies and webhooks of the mutating or the validating phase."""
 
     def __init__(

@@ -1,7 +1,5 @@
 """Webhook configurations, policies and bindings, kept in sync with the storage cache."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from typing import Final

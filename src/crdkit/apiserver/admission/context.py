@@ -1,7 +1,5 @@
 """Defines `PluginContext`, which gives admission plugins the authorizer, the webhook client and other dependencies."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.admission.namespaces import Namespaces

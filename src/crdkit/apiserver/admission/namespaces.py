@@ -1,7 +1,5 @@
 """Look up a request's namespace for namespace selectors and CEL expressions."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

@@ -1,7 +1,5 @@
 """Resolve a policy's paramKind and a binding's paramRef to parameter objects."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Protocol
 

@@ -4,8 +4,6 @@ It compares only API groups, resources, operations and label selectors. If those
 `crdkit.apiserver.admission.matching` makes the exact decision.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
@@ -105,7 +103,7 @@ def any_selects(
     """
     try:
         labels = namespaces.stored_labels(namespace) if namespace else None
-    except (StatusError, Corrupted):
+    except StatusError, Corrupted:
         return True  # Exact matching reports the error, if it needs the namespace.
     label_sets = None
     for namespace_selectors, object_selectors in candidates:

@@ -1,7 +1,5 @@
 """Track which mutating webhooks or policies must run again under ``reinvocationPolicy: IfNeeded``."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 
 from crdkit.apimachinery.meta.types import JsonObject

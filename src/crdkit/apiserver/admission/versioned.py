@@ -1,7 +1,5 @@
 """Convert a request's objects to the API version that a webhook or policy matched."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject

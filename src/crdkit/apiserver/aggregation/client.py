@@ -1,7 +1,5 @@
 """Connects to extension API servers as the front proxy, for clients' requests and for the server's own."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable

@@ -1,7 +1,5 @@
 """Asks an extension API server which resources and OpenAPI documents it has for an API version."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """An index of the APIServices that name a Service, with what their extension API servers have said they serve."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Callable
 from typing import Final, NamedTuple

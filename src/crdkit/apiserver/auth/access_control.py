@@ -1,7 +1,5 @@
 """Bundles a server's authenticator and authorizer for the API handlers that need them, such as TokenReview's."""
 
-from __future__ import annotations
-
 from dataclasses import field
 
 from crdkit.apimachinery.meta.records import record

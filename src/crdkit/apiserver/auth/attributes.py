@@ -1,7 +1,5 @@
 """The attributes of a request that authorization looks at."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from crdkit.apimachinery.meta.records import record

@@ -1,7 +1,5 @@
 """The authorizer interface and the Forbidden errors built from its decisions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, Protocol
 

@@ -1,7 +1,5 @@
 """X.509 client certificate authentication: the common name is the user, and the organizations are the groups."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from typing import Any, Final

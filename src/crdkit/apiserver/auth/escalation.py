@@ -1,7 +1,5 @@
 """Privilege escalation prevention: users can grant only the RBAC permissions that they hold themselves."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

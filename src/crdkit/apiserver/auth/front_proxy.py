@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/#authentication-flow.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/access-authn-authz/user-impersonation/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """The RBAC authorizer. See https://kubernetes.io/docs/reference/access-authn-authz/rbac/."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.auth.attributes import RequestAttributes

@@ -1,7 +1,5 @@
 """Authenticates the clients of a server behind a front proxy, as with ``--requestheader-client-ca-file``."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Mapping, Sequence
 from pathlib import Path

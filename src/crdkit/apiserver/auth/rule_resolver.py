@@ -1,7 +1,5 @@
 """Resolve the RBAC rules that apply to a user from the stored roles and bindings."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import NamedTuple
 

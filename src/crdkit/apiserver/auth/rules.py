@@ -1,7 +1,5 @@
 """RBAC policy rules: matching them against requests, comparing them and formatting them."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import product
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """User identities and the well-known users and groups."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import Final

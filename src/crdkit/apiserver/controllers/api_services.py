@@ -1,11 +1,7 @@
 """The API server's controller for APIServices, which sets their Available condition and discovers their resources."""
 
-from __future__ import annotations
-
 import logging
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.crd.conditions import Condition, with_conditions
 from crdkit.apimachinery.gocompat import json

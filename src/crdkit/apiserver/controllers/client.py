@@ -1,7 +1,5 @@
 """The API client of the controllers. Its requests pass through admission and validation like any others."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 

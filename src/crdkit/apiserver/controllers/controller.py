@@ -1,7 +1,5 @@
 """The base class of all controllers, which watch stored objects and reconcile them through a work queue."""
 
-from __future__ import annotations
-
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Callable

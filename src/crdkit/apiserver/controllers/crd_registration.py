@@ -1,10 +1,6 @@
 """The API server's controller that keeps an APIService for each API version that a CRD serves."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION

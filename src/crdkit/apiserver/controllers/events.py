@@ -1,7 +1,5 @@
 """Builds the Events that controllers report, and the ObjectReferences that point to their subjects."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.types import JsonObject
 

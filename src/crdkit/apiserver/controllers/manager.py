@@ -1,7 +1,5 @@
 """The two sets of controllers: the API server's own, and those of kube-controller-manager."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.scheme.kinds import MIGRATION
 from crdkit.apiserver.controllers.api_services import APIServiceController
 from crdkit.apiserver.controllers.controller import Controller

@@ -1,11 +1,7 @@
 """The controller that keeps the default ServiceAccount and the root CA ConfigMap in every active namespace."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,13 +1,9 @@
 """The namespace controller: deletes the content of a terminating namespace, reports what remains, and finalizes it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import field
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.crd.conditions import Condition, with_conditions
 from crdkit.apimachinery.gocompat import json

@@ -1,12 +1,8 @@
 """The controller that completes the graceful deletion of pods, which is a kubelet's job on a real cluster."""
 
-from __future__ import annotations
-
 import time
 from datetime import datetime
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.scheme.kinds import LEASE, find_kind

@@ -1,10 +1,6 @@
 """The controller that writes ``status.typeChecking`` of ValidatingAdmissionPolicies."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.offload import run_in_thread

@@ -1,10 +1,6 @@
 """The controller that keeps ``status.hard`` and ``status.used`` of each ResourceQuota up to date."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError

@@ -1,7 +1,5 @@
 """Lists the resources of extension API servers, and deletes their objects in a terminating namespace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 from urllib.parse import quote

@@ -3,13 +3,9 @@
 See https://kubernetes.io/docs/reference/access-authn-authz/rbac/#aggregated-clusterroles.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import product
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.selectors import structured_selectors

@@ -3,14 +3,10 @@
 Migrations of one resource run one at a time, oldest first. Different resources are migrated concurrently.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.crd import migration as crd_migration
 from crdkit.apiextensions.crd.conditions import Condition, with_conditions

@@ -3,12 +3,8 @@
 See https://kubernetes.io/docs/concepts/storage/persistent-volumes/#storage-object-in-use-protection.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
-from typing import ClassVar, Final
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.time_slice import time_sliced

@@ -3,12 +3,8 @@
 See https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#token-controller.
 """
 
-from __future__ import annotations
-
 from base64 import b64encode
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """The queue of objects that a controller has to reconcile, with deduplication and retries as in client-go."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import OrderedDict

@@ -1,7 +1,5 @@
 """Create the converter for a CRD's ``spec.conversion``."""
 
-from __future__ import annotations
-
 from dataclasses import field
 
 from crdkit.apimachinery.meta.records import record

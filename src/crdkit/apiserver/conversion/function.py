@@ -3,8 +3,6 @@
 The function's results are validated like those of a webhook.
 """
 
-from __future__ import annotations
-
 import traceback
 from collections.abc import Callable
 

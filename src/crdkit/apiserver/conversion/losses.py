@@ -1,7 +1,5 @@
 """Finds the fields that objects lose if they are pruned by the schema of another version."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

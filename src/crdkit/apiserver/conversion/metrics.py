@@ -1,7 +1,5 @@
 """Latency histograms of conversion webhook calls, exported by ``/metrics``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

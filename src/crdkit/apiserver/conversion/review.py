@@ -1,7 +1,5 @@
 """Encode ConversionReview requests and decode their responses (apiextensions.k8s.io v1 and v1beta1)."""
 
-from __future__ import annotations
-
 import re
 from json import JSONDecoder
 from typing import Final

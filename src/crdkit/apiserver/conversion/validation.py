@@ -1,7 +1,5 @@
 """Validate a converted object and restore the metadata that a converter may not change."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
 
-from __future__ import annotations
-
 import time
 from functools import cached_property, partial
 from typing import Final

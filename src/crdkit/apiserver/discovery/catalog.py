@@ -4,8 +4,6 @@ CRDs and the resources of extension API servers are reduced to records with the 
 `APIResource` can be any of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple, Protocol
 

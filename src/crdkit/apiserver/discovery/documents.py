@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/overview/kubernetes-api/#discovery-api.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from crdkit.apimachinery.meta.features import Feature

@@ -1,7 +1,5 @@
 """Serves API discovery: ``/api``, ``/apis``, and the groups and versions below them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from hashlib import sha512
 from typing import Final

@@ -1,7 +1,5 @@
 """Serves the documents outside any API group: ``/``, ``/version`` and OpenID discovery."""
 
-from __future__ import annotations
-
 import platform
 import sys
 from typing import Final

@@ -1,7 +1,5 @@
 """Converts ASGI messages to an `HttpRequest`, and sends an `HttpResponse` as ASGI messages."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, MutableMapping
 from contextlib import closing, suppress

@@ -1,7 +1,5 @@
 """Passes an authorized request to the code that serves it: an API verb, or a handler for a path like ``/version``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The server's HTTP request and response classes, and the signatures of handlers and filters (middleware)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import field

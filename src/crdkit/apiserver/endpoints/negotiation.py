@@ -1,7 +1,5 @@
 """Content negotiation as kube-apiserver does it: Accept, Content-Type, Accept-Encoding and pretty printing."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Converts compact JSON to the format of a response: indented JSON, YAML, protobuf or gzip."""
 
-from __future__ import annotations
-
 import re
 import zlib
 from collections.abc import Callable, Iterable, Iterator

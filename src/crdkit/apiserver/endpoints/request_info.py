@@ -1,7 +1,5 @@
 """Derives the Kubernetes verb and resource of a request from its method and URL."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat.fmt import quote

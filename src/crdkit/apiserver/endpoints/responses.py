@@ -1,7 +1,5 @@
 """Builds responses in the format that the client asked for."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

@@ -4,8 +4,6 @@ kube-apiserver routes built-in groups and custom resources in different componen
 path gets a Status in a built-in group and plain text elsewhere.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.status import PageNotFound, StatusError, bad_request, failure

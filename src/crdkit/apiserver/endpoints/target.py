@@ -1,7 +1,5 @@
 """Decodes the path and query of a request target, following Go's ``net/url``."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 from urllib.parse import unquote

@@ -1,7 +1,5 @@
 """Formats ``Warning`` headers (KEP-1693)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final

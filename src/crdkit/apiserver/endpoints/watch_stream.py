@@ -1,7 +1,5 @@
 """The streaming body of a watch response, which can be ended by a timeout, a disconnect or server shutdown."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 

@@ -5,8 +5,6 @@ can show that a request is harmless. Instead, this looks for the headers that a 
 See https://fetch.spec.whatwg.org/#forbidden-request-header.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.status import StatusError, failure

@@ -1,7 +1,5 @@
 """The server's side of a WebSocket (RFC 6455), with the handshakes of kube-apiserver."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import hashlib
@@ -9,7 +7,7 @@ import re
 from collections.abc import AsyncIterator, Callable, Collection, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from wsproto import events
 from wsproto.connection import Connection, ConnectionState, ConnectionType
@@ -22,7 +20,7 @@ from crdkit.apiserver.endpoints.asgi import WRITE_BYTES
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse, Tunnel
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
 
-Message: TypeAlias = str | bytes
+type Message = str | bytes
 """A text message or a binary message."""
 
 _VERSION: Final = "13"

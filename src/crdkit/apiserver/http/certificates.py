@@ -3,8 +3,6 @@
 This also runs as a module, with the arguments ``create|replace DIRECTORY HOST...``.
 """
 
-from __future__ import annotations
-
 import datetime as dt
 import errno
 import ipaddress
@@ -128,7 +126,7 @@ def _is_dispensable(path: Path, successor: Path) -> bool:
         found = [parse_bundle(block)[0].fields for block in blocks if b" PRIVATE KEY-" not in block]
         keys = [load_pem_private_key(block, None).public_key() for block in blocks if b" PRIVATE KEY-" in block]
         certified = [certificate.public_key() for certificate in found]
-    except (ValueError, TypeError, IndexError, UnsupportedAlgorithm):  # such as an encrypted key
+    except ValueError, TypeError, IndexError, UnsupportedAlgorithm:  # such as an encrypted key
         return False
     return all(map(_is_generated, found)) and all(key in certified for key in keys)
 
@@ -165,7 +163,7 @@ def _keep_valid(directory: Path, staging: Path, ca_file: str, certificate_file: 
         content = (directory / certificate_file).read_bytes()
         certificate, *_ = parse_bundle(content)
         key = load_pem_private_key(content, password=None)
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return
     fields = certificate.fields
     is_current = fields.not_valid_before_utc < dt.datetime.now(dt.UTC) < fields.not_valid_after_utc

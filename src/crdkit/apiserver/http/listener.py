@@ -4,8 +4,6 @@ This takes the place of `uvicorn.Server`, which cannot see a connection before i
 over the process's signals, and needs at least 100 ms to stop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket
@@ -110,7 +108,7 @@ class Listener:
         for _ in range(ACCEPT_BATCH):
             try:
                 client, _ = self._socket.accept()
-            except (BlockingIOError, ConnectionError):
+            except BlockingIOError, ConnectionError:
                 return
             except OSError as error:
                 logger.warning("cannot accept connections: %s", error)

@@ -4,17 +4,14 @@ Uvicorn puts no limit on headers, trailers, pipelining or slow clients. It also 
 treats the body of an ``Upgrade`` request as the next request, and does not expose the client certificate.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections import deque
 from http import HTTPStatus
 from time import monotonic
-from typing import Final, cast
+from typing import Final, cast, override
 
 import httptools
-from typing_extensions import override
 from uvicorn.config import Config
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
 from uvicorn.server import ServerState
@@ -40,7 +37,7 @@ _GO_REASON_PHRASES: Final = {
     b"413": b"Request Entity Too Large",
     b"422": b"Unprocessable Entity",
 }
-"""The phrases that Python 3.13 renamed. Clients expose them, for example as ``ApiException.reason``."""
+"""The phrases in which Go differs from Python. Clients expose them, for example as ``ApiException.reason``."""
 
 
 def _with_go_reason_phrase(head: bytes) -> bytes:
@@ -228,7 +225,7 @@ class HttpProtocol(HttpToolsProtocol):
             super().shutdown()
 
     @override
-    def data_received(self, data: bytes) -> None:
+    def data_received(self, data: bytes) -> None:  # type: ignore[override]  # Transports pass only bytes.
         if self.is_silent:
             return
         if self._tunnel is not None:

@@ -1,7 +1,5 @@
 """The listening socket of a server, and the number of connections that it may have."""
 
-from __future__ import annotations
-
 import socket
 from typing import Final
 

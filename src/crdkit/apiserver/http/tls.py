@@ -1,7 +1,5 @@
 """The serving certificate, either provided by the user or generated, and the TLS context that uses it."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import json
@@ -148,7 +146,7 @@ class GeneratedCertificate:
             return False
         try:
             return set(self._hosts) <= set(json.loads((self._directory / HOSTS_FILE).read_bytes()))
-        except (OSError, ValueError, TypeError):
+        except OSError, ValueError, TypeError:
             return False
 
 

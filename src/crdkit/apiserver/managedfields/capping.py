@@ -1,7 +1,5 @@
 """The limit on the number of Update entries in managedFields."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiserver.managedfields.entries import UPDATE, ManagedFields, ManagerId

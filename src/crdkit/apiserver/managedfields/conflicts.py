@@ -1,15 +1,11 @@
 """Builds the 409 error for a server-side apply that would change fields owned by other field managers."""
 
-from __future__ import annotations
-
-from typing import TypeAlias
-
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apiserver.managedfields.entries import ManagerId
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet
 
-Conflicts: TypeAlias = dict[ManagerId, FieldSet]
+type Conflicts = dict[ManagerId, FieldSet]
 """For each other field manager, the fields that it owns and that an apply would change."""
 
 

@@ -1,9 +1,7 @@
 """Encoding and decoding of the entries in ``metadata.managedFields``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.features import Feature
@@ -64,7 +62,7 @@ class VersionedSet:
         return VersionedSet(fields, self.api_version, self.time)
 
 
-ManagedFields: TypeAlias = dict[ManagerId, VersionedSet]
+type ManagedFields = dict[ManagerId, VersionedSet]
 
 
 def read(entries: Iterable[JsonObject]) -> ManagedFields:

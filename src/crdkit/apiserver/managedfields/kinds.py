@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.errors import ConversionFailed
@@ -22,7 +22,7 @@ from crdkit.apiserver.managedfields.versions import Versions
 if TYPE_CHECKING:
     from crdkit.apiextensions.crd.model import CRDVersion
 
-Convert: TypeAlias = Callable[[JsonObject, str], Awaitable[JsonObject]]
+type Convert = Callable[[JsonObject, str], Awaitable[JsonObject]]
 """Converts an object to an apiVersion. Raises `ConversionFailed`."""
 
 INVALID_VERSION: Final = "request to convert CR to an invalid group/version: {}"

@@ -1,7 +1,5 @@
 """Migration between client-side and server-side ``kubectl apply`` through the last-applied annotation."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt, json
@@ -30,7 +28,7 @@ def allowed_conflicts(live: TypedObject) -> FieldSet:
         last = json.decode(_annotations(live.value).get(ANNOTATION, "").encode())
         validate(live.type, live.value, duplicates=False)
         validate(live.type, last, duplicates=False)
-    except (JsonError, ValidationErrors):
+    except JsonError, ValidationErrors:
         return EMPTY
     if not isinstance(last, dict) or last.get("apiVersion") != live.api_version or not last.get("kind"):
         return EMPTY

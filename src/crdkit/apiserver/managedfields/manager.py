@@ -5,8 +5,6 @@ an RFC 3339 time. ``live`` is never modified, but results share nested values wi
 configuration. The `kinds` module creates the instances.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Final
@@ -102,7 +100,7 @@ class FieldManager:
             return None
         try:
             return await self._updater.update(self._typed(live), new, managed, self._updater_id(manager), now)
-        except (ConversionFailed, InvalidListItem):
+        except ConversionFailed, InvalidListItem:
             return None
 
     async def apply(

@@ -1,7 +1,5 @@
 """Derives the name that managedFields records for a client from its fieldManager parameter or User-Agent."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

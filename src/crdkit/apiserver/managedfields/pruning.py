@@ -1,7 +1,5 @@
 """Removes the fields that a manager applied before but now omits, unless another field manager owns them."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion

@@ -1,11 +1,7 @@
 """Keeps managedFields correct when an object's replicas are changed through its /scale subresource."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.schema.field_paths import scale_field
 from crdkit.apimachinery.meta.status import unknown

@@ -3,8 +3,6 @@
 This is the counterpart of the Updater in Kubernetes' structured-merge-diff library.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Equality of JSON values as server-side apply defines it, and a stand-in for values that JSON cannot express."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from crdkit.apimachinery.meta.types import Json

@@ -4,8 +4,6 @@ Each managedFields entry names fields in the version that its manager used, so c
 version.
 """
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from crdkit.apimachinery.meta.errors import ConversionFailed

@@ -1,7 +1,5 @@
 """The access log: one line of ``key=value`` pairs per request, on standard error."""
 
-from __future__ import annotations
-
 import io
 import sys
 from datetime import UTC, datetime

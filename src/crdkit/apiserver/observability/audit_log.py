@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from contextlib import suppress

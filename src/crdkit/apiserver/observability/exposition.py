@@ -1,7 +1,5 @@
 """Serves ``/metrics`` in the Prometheus text format, under kube-apiserver's metric names."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final

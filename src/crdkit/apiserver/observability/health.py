@@ -1,7 +1,5 @@
 """The health endpoints ``/healthz``, ``/livez`` and ``/readyz``, with kube-apiserver's check names."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import Final

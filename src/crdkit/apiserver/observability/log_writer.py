@@ -1,7 +1,5 @@
 """Writes log lines in a background thread, so that requests never wait for a disk or a pipe."""
 
-from __future__ import annotations
-
 import io
 import logging
 import os

@@ -4,8 +4,6 @@ Serving them at ``/metrics`` is left to the `exposition` module, so that prometh
 first scrape.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 

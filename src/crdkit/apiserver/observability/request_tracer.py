@@ -1,7 +1,5 @@
 """Adds the HTTP requests of a server to its trace."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Encodes the lines and the logs of a trace without secrets. Each trace file and each summary is made of these."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from itertools import accumulate, chain, islice
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Writes the trace of a server to a file while it runs, so that the file is usable even if the server is killed."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import logging

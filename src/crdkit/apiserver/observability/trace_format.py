@@ -1,7 +1,5 @@
 """Converts the entries of a trace to the lines of a trace file."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

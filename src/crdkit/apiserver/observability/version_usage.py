@@ -1,7 +1,5 @@
 """Reads an audit log to find out which clients still use each version of a CRD."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple

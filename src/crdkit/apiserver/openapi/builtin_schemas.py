@@ -1,7 +1,5 @@
 """Adds description texts to the schemas of built-in types, for the ``/openapi`` endpoints."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cache

@@ -3,8 +3,6 @@
 OpenAPI v3 gets them almost unchanged. For v2, everything that it cannot express is removed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 

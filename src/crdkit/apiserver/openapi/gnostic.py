@@ -3,12 +3,8 @@
 The field numbers are those of gnostic's OpenAPIv2.proto and OpenAPIv3.proto, for the keywords that crdkit publishes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.gocompat.lru import cache_short_strings

@@ -1,7 +1,5 @@
 """The ``/openapi`` endpoints. A document is built in a worker thread on first use and cached until its CRDs change."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Sequence
 from email.utils import formatdate

@@ -1,7 +1,5 @@
 """The path and query parameters that the OpenAPI documents list for each operation, such as list or patch."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.features import Feature

@@ -1,7 +1,5 @@
 """Describes the URL paths and operations of each resource, for the ``paths`` section of both OpenAPI v2 and v3."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The OpenAPI v2 document, which covers the whole server."""
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64encode
 from collections.abc import Sequence
 from hashlib import sha256

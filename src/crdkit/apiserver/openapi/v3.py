@@ -1,7 +1,5 @@
 """The OpenAPI v3 document of one group version."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from http import HTTPStatus
 

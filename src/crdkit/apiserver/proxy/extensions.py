@@ -1,7 +1,5 @@
 """Passes the requests for an APIService on to its extension API server, as kube-aggregator does."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 from time import perf_counter

@@ -1,16 +1,12 @@
 """Forwards one HTTP request to another server, and streams the bodies or the upgraded connection in both directions."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import ExitStack, suppress
 from functools import partial
-from typing import Final
+from typing import Final, override
 from urllib.parse import quote
-
-from typing_extensions import override
 
 from crdkit.apiserver.auth.authentication import TOKEN_SUBPROTOCOL
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig

@@ -1,7 +1,5 @@
 """Passes the log, exec, attach and portforward requests for a pod on to the kubelet of a real Node."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import ExitStack, closing
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The last step before dispatch, which sends the requests that another server handles to that server."""
 
-from __future__ import annotations
-
 # ruff: noqa: PLC0415 (most servers never forward a request, so that code is imported on first use)
 from dataclasses import replace
 

@@ -5,14 +5,10 @@ send it, and may return anything. This module converts between the two forms. Mo
 the selectors are checked first, and nothing is converted for those writes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import field
 from functools import cached_property, partial
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import internal_error

@@ -10,8 +10,6 @@ That cache holds converted objects, so a single unreadable object affects every 
 crdkit converts objects only on demand, so each list and watch first brings this state up to date.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

@@ -1,7 +1,5 @@
 """Large response bodies, produced as they are sent so that they are never in memory all at once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import chain
 from typing import Final

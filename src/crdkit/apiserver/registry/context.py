@@ -1,10 +1,8 @@
 """Defines `WriteContext`, the per-request state passed to each step of a write (decoding, admission, validation)."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import field
-from typing import Any, ParamSpec, Protocol, TypeAlias, TypeVar
+from typing import Any, Protocol
 
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.offload import BudgetExceeded, run_by_size, run_coroutine_in_thread
@@ -18,10 +16,7 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Precondition
 from crdkit.options.declarations import Options
 
-P = ParamSpec("P")
-T = TypeVar("T")
-
-Guard: TypeAlias = Callable[[], Awaitable[Sequence[Precondition]]]
+type Guard = Callable[[], Awaitable[Sequence[Precondition]]]
 """Checks that an admitted write may still be stored, and returns the revisions of the storage keys that it checked.
 
 If one of those keys changes before the commit, the guard is called again and only the commit is repeated. It raises
@@ -86,7 +81,7 @@ class WriteContext:
         """
         return self.cluster is not None and not self.use_thread
 
-    async def run(self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+    async def run[**P, T](self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a CPU-bound function without stalling other clients, and return its result.
 
         For a large object the call runs in a worker thread. Otherwise it runs directly, and is restarted in a thread
@@ -103,7 +98,7 @@ class WriteContext:
         finally:
             self.use_thread = is_large  # One slow stage does not make the later ones slow.
 
-    def run_coroutine(self, stage: Coroutine[Any, Any, T]) -> Awaitable[T]:
+    def run_coroutine[T](self, stage: Coroutine[Any, Any, T]) -> Awaitable[T]:
         """Return an awaitable that runs ``stage``, a CPU-heavy step of this write, in a thread if the object is large.
 
         ``stage`` may call a conversion webhook, but must not wait for any other I/O.

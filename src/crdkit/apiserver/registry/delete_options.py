@@ -1,7 +1,5 @@
 """Parses and validates meta/v1 DeleteOptions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import field
 from typing import Final

@@ -1,7 +1,5 @@
 """Connects writes to `crdkit.apiserver.managedfields`, which records the fields that each field manager has set."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta import time

@@ -1,7 +1,5 @@
 """The names and storage keys of a served resource."""
 
-from __future__ import annotations
-
 from dataclasses import field
 from typing import Final
 

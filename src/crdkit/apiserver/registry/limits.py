@@ -1,7 +1,5 @@
 """Size limits for writes: the largest object that etcd accepts, and the size above which a worker thread is used."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

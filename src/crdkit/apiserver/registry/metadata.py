@@ -1,7 +1,5 @@
 """The ObjectMeta fields that the server sets or checks when an object is written."""
 
-from __future__ import annotations
-
 import os
 from typing import Final
 

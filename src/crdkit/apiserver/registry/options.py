@@ -1,7 +1,5 @@
 """Parses the query parameters of create, update and patch requests."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

@@ -4,10 +4,7 @@ Create, update, patch, server-side apply, subresources and offline validation al
 its own function to produce the new object; admission and validation are shared. `store` commits the result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TypeAlias
 
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.status import StatusError, invalid
@@ -21,7 +18,7 @@ from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.strategy import Strategy
 from crdkit.apiserver.trace.decisions import is_recording, note_name, note_rejected_update
 
-Build: TypeAlias = Callable[[WriteContext, JsonObject | None], Awaitable[JsonObject]]
+type Build = Callable[[WriteContext, JsonObject | None], Awaitable[JsonObject]]
 """Builds the new object from the old one: decodes, patches or applies, prunes, defaults and updates managedFields."""
 
 

@@ -3,8 +3,6 @@
 They do not depend on the HTTP server.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import field
 from typing import Final

@@ -3,13 +3,11 @@
 For example, apps/v1 deployments is a resource with endpoints for the object itself, /status and /scale.
 """
 
-from __future__ import annotations
-
 import itertools
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Coroutine, Iterable, Mapping, Sequence
 from functools import cached_property
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, cast
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.features import Feature
@@ -37,8 +35,6 @@ from crdkit.apiserver.registry.tables.table import Table
 from crdkit.apiserver.registry.unreadable import UnreadableObject
 from crdkit.apiserver.storage.subscription import Subscription
 from crdkit.apiserver.storage.types import Entry, Precondition
-
-T = TypeVar("T")
 
 _serials: Final = itertools.count(1)
 
@@ -236,7 +232,7 @@ class Resource(ABC):
         """Decode a stored value and encode it for responses in this API version, without caching the result."""
         return self.serializations.encode(await self._run(self.decode(value), value))
 
-    def _run(self, decoding: Coroutine[Any, Any, T], value: bytes) -> Awaitable[T]:
+    def _run[T](self, decoding: Coroutine[Any, Any, T], value: bytes) -> Awaitable[T]:
         """Return an awaitable for ``decoding`` that uses a worker thread if the stored JSON ``value`` needs one."""
         is_slow = limits.read_needs_thread(value, self.default_growth())
         return run_coroutine_in_thread(decoding) if is_slow else decoding

@@ -1,12 +1,8 @@
 """The /scale subresource: an adapter that presents an object as an autoscaling/v1 Scale."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.crd.model import AGE_COLUMN, PrinterColumn
 from crdkit.apimachinery.meta.types import JsonObject

@@ -4,8 +4,6 @@ Each attempt reads the stored object, runs admission and validation, and stores 
 another write got there first, the attempt is repeated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from functools import partial

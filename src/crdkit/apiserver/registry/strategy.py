@@ -1,10 +1,7 @@
 """Defines the hooks through which each kind customizes create, update and delete, like Kubernetes' REST strategies."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
-from typing import TypeAlias
 
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT
@@ -18,7 +15,7 @@ from crdkit.apiserver.registry.tables.builder import CREATED_AT_COLUMN, NAME_COL
 from crdkit.apiserver.registry.tables.table import Table
 from crdkit.apiserver.trace.decisions import note_conflict, note_ignored
 
-FieldGetter: TypeAlias = Callable[[JsonObject], str]
+type FieldGetter = Callable[[JsonObject], str]
 
 
 class Strategy:

@@ -1,9 +1,7 @@
 """Connects the handling of a request to the trace of its server."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
@@ -17,7 +15,7 @@ from crdkit.apiserver.trace.trace import Trace
 _READ_VERBS: Final = ("get", "list", "watch")
 _MAX_MANAGER_LENGTH: Final = 128
 
-_Handler: TypeAlias = Callable[[Request], Awaitable[Response | WatchResponse]]
+type _Handler = Callable[[Request], Awaitable[Response | WatchResponse]]
 
 
 async def handle(trace: Trace, request: Request, handler: _Handler) -> Response | WatchResponse:

@@ -4,8 +4,6 @@ With the feature gate AllowUnsafeMalformedObjectDeletion, kube-apiserver calls s
 wraps the conversion error in its own way. Without the gate, clients get the conversion error itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads objects of any kind as parameters for admission policies."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from crdkit.apimachinery.meta.records import record

@@ -1,10 +1,8 @@
 """The entry point for resource requests: finds the resource and dispatches to the verb's handler."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Final, Protocol, TypeAlias
+from typing import Final, Protocol
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import PageNotFound, StatusError, bad_request, failure, not_found
@@ -44,7 +42,7 @@ _MAX_ATTEMPTS: Final = 20
 
 _OBJECT_VERBS: Final = ("get", "update", "patch")
 
-_Handler: TypeAlias = Callable[[Store, Endpoint, Request], Awaitable[Response | WatchResponse]]
+type _Handler = Callable[[Store, Endpoint, Request], Awaitable[Response | WatchResponse]]
 _HANDLERS: Final[Mapping[str, _Handler]] = {
     "get": get.get,
     "update": update.update,

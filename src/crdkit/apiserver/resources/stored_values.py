@@ -4,8 +4,6 @@ kube-apiserver stores built-in kinds as protobuf and CRDs as v1beta1, so these n
 needs no conversion: kube-apiserver can read the JSON and the v1 CRDs that crdkit stores.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Final
 

@@ -4,8 +4,6 @@ A backup is always a SQLite file, and can be restored into either SQLite or etcd
 if servers are writing while it is taken.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

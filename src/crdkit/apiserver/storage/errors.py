@@ -1,7 +1,5 @@
 """The exceptions for storage failures, such as a full disk, a corrupt database or an unreachable etcd."""
 
-from __future__ import annotations
-
 
 class StorageError(Exception):
     """The base class of storage failures.

@@ -3,8 +3,6 @@
 The memory and SQLite stores use `Expirer` for this. The etcd store uses etcd's own leases.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

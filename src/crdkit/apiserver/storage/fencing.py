@@ -3,8 +3,6 @@
 Inside a `fence` block, every write carries the precondition that this server still holds the leader key in etcd.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """Briefly delays a storage operation, such as a commit, so that concurrent requests can join the same batch."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sized
 from time import monotonic

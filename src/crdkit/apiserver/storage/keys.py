@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -10,15 +10,13 @@ if TYPE_CHECKING:
 LAST_CHARACTER: Final = "\U0010ffff"
 _MAX_CACHED_DIRECTORIES: Final = 1_000
 
-V = TypeVar("V")
-
 
 def prefix_end(prefix: str) -> str:
     """Return a string that sorts after every storage key starting with ``prefix``, as the end of a range query."""
     return prefix + LAST_CHARACTER
 
 
-class PrefixMap(Generic[V]):
+class PrefixMap[V]:
     """Maps storage key prefixes to values, for example to find the watches that cover a changed object.
 
     A watch added under ``/registry/pods/`` is found for the key ``/registry/pods/default/web``. A lookup visits only

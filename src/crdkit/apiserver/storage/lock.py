@@ -1,7 +1,5 @@
 """The lock that gives one process exclusive use of a data directory."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -5,9 +5,7 @@ from __future__ import annotations
 import time
 from bisect import bisect_right
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Final, override
 
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apiserver.storage.errors import StorageClosed

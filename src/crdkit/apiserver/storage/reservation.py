@@ -3,8 +3,6 @@
 Otherwise a client could resume a watch at a resourceVersion from the previous run and silently miss changes.
 """
 
-from __future__ import annotations
-
 import logging
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Lets concurrent API requests share one query for etcd's current revision."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final

@@ -4,8 +4,6 @@ Kubernetes promises neither order, but both usually hold on a real cluster, and 
 from an informer's cache depend on them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Sequence

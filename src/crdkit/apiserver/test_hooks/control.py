@@ -1,7 +1,5 @@
 """The base class of the HTTP APIs under ``/crdkit/``, through which tests in any language control the server."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """Fault injection for tests: middleware that fails or delays chosen requests, drops responses and ends watches."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,12 +1,8 @@
 """The HTTP API under ``/crdkit/`` that controls faults and reads recorded requests."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import asdict, fields
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.offload import run_in_thread

@@ -1,7 +1,5 @@
 """Selects requests by their verb, resource and user."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Derives the smallest RBAC roles that allow a set of recorded requests."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple

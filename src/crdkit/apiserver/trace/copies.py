@@ -8,15 +8,13 @@ RE2 searches for short pieces of all values at once, the *probes*, so the time g
 Where it finds one, the text is compared with that value in both directions, which also finds a copy that was cut.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache, cached_property, lru_cache, partial
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 from crdkit.apiserver.trace import patterns
 from crdkit.apiserver.trace.needles import (
@@ -34,8 +32,6 @@ from crdkit.apiserver.trace.needles import (
     touches_ellipsis,
 )
 from crdkit.apiserver.trace.patterns import Alternatives
-
-T = TypeVar("T")
 
 _MIN_LETTERS: Final = 6
 """A value with fewer letters and digits is mostly punctuation, and each of its characters has to match."""
@@ -74,7 +70,7 @@ def _in_base64(value: bytes, alignment: int) -> bytes:
     return encoded[alignment and alignment + 1 : (alignment + len(value)) * 4 // 3]
 
 
-class Finder(Generic[T]):
+class Finder[T]:
     """Finds the copies of some values, each of which comes with a label. It is thread-safe."""
 
     def __init__(self, values: Iterable[tuple[bytes, T]]) -> None:
@@ -211,7 +207,7 @@ def _probe(runs: bytes) -> bytes:
     return match[0] if match else runs
 
 
-def _candidates(by_run: dict[bytes, list[T]], found: bytes) -> list[T]:
+def _candidates[T](by_run: dict[bytes, list[T]], found: bytes) -> list[T]:
     """Return the probes that RE2 may have matched in a text. An escape can stand directly before a run."""
     words = {word[: 2 * PROBE_LETTERS] for word in RUN.findall(found)}
     parts = {word[start:end] for word in words for end in range(len(word) + 1) for start in range(end)}
@@ -223,7 +219,7 @@ def _readings(text: bytes) -> set[bytes]:
     return {text, _SHORT_ESCAPE.sub(lambda match: b" " * len(match[0]), text)}
 
 
-class _Beginnings(Generic[T]):
+class _Beginnings[T]:
     """The first runs of some needles, or their last runs in reverse."""
 
     def __init__(self, pairs: Iterable[tuple[bytes, Needle[T]]]) -> None:

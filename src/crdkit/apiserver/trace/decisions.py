@@ -3,8 +3,6 @@
 They find the request through a context variable, which also reaches worker threads. Without a trace they do nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -4,8 +4,6 @@ Unlike the comparison of the checkers, this needs no schema and treats no two sp
 write has done to the stored JSON, and is quick enough to run while a request is being rejected.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple

@@ -1,11 +1,9 @@
 """The types of entry in a trace: a request, a change of an object, its delivery to a watch, a wait and a note."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from dataclasses import field
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import storage_errors
 from crdkit.apimachinery.meta.records import record
@@ -252,7 +250,7 @@ class Note(TraceEntry):
     """Further lines, such as the last output of a program. For `Category.NO_OWNER`, the UIDs of the owners."""
 
 
-AnyEntry: TypeAlias = RequestEntry | ChangeEntry | Delivery | Wait | Note
+type AnyEntry = RequestEntry | ChangeEntry | Delivery | Wait | Note
 
 
 def subject_of(obj: JsonObject) -> Subject:

@@ -4,11 +4,9 @@
 left out of a line, and the reader ignores the fields that it does not know.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
-from typing import Annotated, Final, NamedTuple, TypeAlias, get_args
+from typing import Annotated, Final, NamedTuple, get_args
 
 import msgspec
 
@@ -25,7 +23,7 @@ MAX_SECONDS: Final = 2**34
 """A bound on times, so that each can be shown as a date."""
 _SERVER_ORIGINS: Final = ("", Origin.SERVER)
 
-Time: TypeAlias = Annotated[float, msgspec.Meta(ge=0, lt=MAX_SECONDS)]
+type Time = Annotated[float, msgspec.Meta(ge=0, lt=MAX_SECONDS)]
 """A time in Unix seconds."""
 
 
@@ -231,7 +229,7 @@ class Wait(Line, tag="wait"):
     """If the wait is a step of ``crdkit explore`` and no part of a test, what was wrong after it."""
 
 
-AnyLine: TypeAlias = Start | End | Log | Request | ChangeLine | Unchanged | Note | Delivery | Wait
+type AnyLine = Start | End | Log | Request | ChangeLine | Unchanged | Note | Delivery | Wait
 
 
 class _Other(msgspec.Struct):
@@ -247,7 +245,7 @@ def _object_json(_type: type, value: Json) -> ObjectJson:
 
 
 _DECODER: Final = msgspec.json.Decoder(AnyLine, dec_hook=_object_json)
-_TAGS: Final = {line_type.__struct_config__.tag for line_type in get_args(AnyLine)}
+_TAGS: Final = {line_type.__struct_config__.tag for line_type in get_args(AnyLine.__value__)}
 
 
 def decode(data: bytes) -> AnyLine | None:

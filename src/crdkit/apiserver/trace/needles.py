@@ -3,17 +3,13 @@
 The *runs* of a value are its series of letters and digits, and a *gap* is what stands between two of them in a text.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left
 from functools import cached_property
-from typing import Any, Final, Generic, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 from crdkit.apiserver.trace import patterns
 from crdkit.apiserver.trace.passwords import looks_generated
-
-T = TypeVar("T")
 
 PROBE_LETTERS: Final = 12
 """How many letters and digits have to agree before a text is compared further."""
@@ -43,7 +39,7 @@ _NAME_START: Final = re.compile(rb"\w[-.]")
 _NAME_REST: Final = re.compile(rb"[a-z]|-\w")
 
 
-class Copy(NamedTuple, Generic[T]):
+class Copy[T](NamedTuple):
     """The bytes of a text from ``start`` to ``end``, and the ``label`` of the value, or None if that is unknown."""
 
     start: int
@@ -68,7 +64,7 @@ def common_length(left: bytes, right: bytes) -> int:
     return bisect_left(range(1, min(len(left), len(right)) + 1), True, key=lambda size: left[:size] != right[:size])
 
 
-class Needle(Generic[T]):
+class Needle[T]:
     """A value, or its ``alignment`` in base64."""
 
     def __init__(self, data: bytes, label: T, alignment: int | None = None) -> None:
@@ -171,7 +167,7 @@ class Text:
     def _reversed(self) -> bytes:
         return self.data[::-1]
 
-    def copy_at(self, position: int, needle: Needle[T], offset: int) -> Copy[T] | None:
+    def copy_at[T](self, position: int, needle: Needle[T], offset: int) -> Copy[T] | None:
         """Return the copy that has the letter at an offset in a needle at a position, if enough of it is there."""
         data, runs = self.data, needle.runs
         high, ends = _follow(runs, offset, data, range(position, len(data)), _GAP)

@@ -3,8 +3,6 @@
 A part of the text is a password if its place says so, or if it looks generated.
 """
 
-from __future__ import annotations
-
 import base64
 import html
 import re

@@ -1,7 +1,5 @@
 """Builds RE2 patterns that match a text however it has been quoted, and searches for many of them at once."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Bounds the memory of a trace. The latest entries are all kept, and older ones are thinned out."""
 
-from __future__ import annotations
-
 from collections import OrderedDict, deque
 from collections.abc import Hashable, Iterator
 from typing import Final, NamedTuple

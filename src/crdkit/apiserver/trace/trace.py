@@ -1,7 +1,5 @@
 """`Trace`, which collects the entries about one server."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence

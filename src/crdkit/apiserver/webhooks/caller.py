@@ -1,7 +1,5 @@
 """The interface through which webhooks are called."""
 
-from __future__ import annotations
-
 from typing import Final, Protocol
 
 from crdkit.apimachinery.meta.records import record

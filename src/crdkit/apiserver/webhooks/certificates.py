@@ -1,7 +1,5 @@
 """Verifies a webhook's TLS certificate, and explains a rejection in Go's words: ``x509: certificate signed by ...``."""
 
-from __future__ import annotations
-
 import asyncio
 import ipaddress
 import ssl
@@ -81,7 +79,7 @@ async def explain_certificate_error(host: str, port: int, name: str, ca_bundle: 
         certificate = await asyncio.wait_for(_fetch_certificate(host, port, name), _TIMEOUT_SECONDS)
         fields = certificate.fields
         return _validity_error(fields) or _hostname_error(fields, name) or _issuer_error(fields, ca_bundle)
-    except (OSError, ValueError, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
+    except OSError, ValueError, x509.DuplicateExtension, x509.UnsupportedGeneralNameType:
         return _UNKNOWN_AUTHORITY
 
 

@@ -1,7 +1,5 @@
 """A webhook's clientConfig: its location and CA bundle."""
 
-from __future__ import annotations
-
 import base64
 import posixpath
 from typing import Final

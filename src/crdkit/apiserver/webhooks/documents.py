@@ -1,7 +1,5 @@
 """Decode the JSON or YAML body of a webhook response and check its apiVersion and kind."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Describe network failures with the messages of Go's net, net/http and crypto/tls packages."""
 
-from __future__ import annotations
-
 import errno
 import re
 import socket
@@ -77,7 +75,7 @@ def _name_server() -> str:
     """Return the system's first DNS server, such as ``10.0.0.2:53``, to quote in Go-style "no such host" errors."""
     try:
         match = _NAMESERVER.search(_RESOLV_CONF.read_text(encoding="utf-8"))
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         match = None
     server = match[1] if match else "127.0.0.1"
     return f"[{server}]:53" if ":" in server else f"{server}:53"

@@ -1,7 +1,5 @@
 """Turn unsuccessful webhook responses into the error messages of Kubernetes' Go client."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt

@@ -1,7 +1,5 @@
 """Static addresses for the Services that webhooks refer to (``--service-resolver``)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from ipaddress import ip_address

@@ -1,7 +1,5 @@
 """Sends individual HTTP requests to webhooks, verifying their certificates and limiting response sizes."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator

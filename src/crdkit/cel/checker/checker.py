@@ -1,7 +1,5 @@
 """The CEL type checker: looks up variables and functions, and determines the type of every subexpression."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field

@@ -5,8 +5,6 @@ map can be. It takes sizes from literals, from the functions that produce a valu
 Those are looked up by a path such as ``self.list.@items.name``, where ``@items`` stands for any list element.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field
 from functools import reduce

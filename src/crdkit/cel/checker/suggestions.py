@@ -1,7 +1,5 @@
 """Finds the declared names that resemble an undeclared one, for the "did you mean" in a compile error."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

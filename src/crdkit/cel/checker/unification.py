@@ -1,7 +1,5 @@
 """Decides whether one CEL type is acceptable where another is expected, and infers the ``T`` in ``list(T)``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -3,8 +3,6 @@
 List and map literals may not mix types, and constant arguments such as regular expressions must be valid.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from crdkit.cel.ast import Call, ListLiteral, MapLiteral, Node, children, walk

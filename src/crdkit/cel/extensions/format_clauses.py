@@ -3,12 +3,10 @@
 Like kube-apiserver, it writes numbers for the en_US locale, so ``%.2f`` formats 1234.5 as ``1,234.50``.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterator
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.gocompat.numeric import atoi
@@ -65,8 +63,8 @@ class MalformedClause:
     at_end: bool = False
 
 
-Segment: TypeAlias = str | Clause | MalformedClause
-Render: TypeAlias = Callable[[Clause, int], str]
+type Segment = str | Clause | MalformedClause
+type Render = Callable[[Clause, int], str]
 
 
 def _segments(template: str) -> Iterator[Segment]:

@@ -1,7 +1,5 @@
 """Version 3 of cel-go's list extension: ``slice``, ``flatten``, ``sort``, ``distinct`` and others."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import cmp_to_key

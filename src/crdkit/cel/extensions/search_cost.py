@@ -1,7 +1,5 @@
 """The CEL cost of functions that scan a whole string or list, such as ``indexOf``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

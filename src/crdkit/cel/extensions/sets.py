@@ -1,7 +1,5 @@
 """The cel-go sets extension, which treats lists as sets."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.cel.comparison import list_contains

@@ -1,7 +1,5 @@
 """The ``format`` function of cel-go's string extension, and the compile-time validation of its arguments."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -3,8 +3,6 @@
 Indexes count Unicode code points, not bytes.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Final

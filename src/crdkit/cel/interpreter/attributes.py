@@ -4,8 +4,6 @@ The parts ``.ports`` and ``[0]`` are called qualifiers. Each has a CEL cost of 1
 costs 1 more, except inside ``has()``. In ``self.?a.b``, neither qualifier costs anything if ``a`` is missing.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from crdkit.cel.errors import EvaluationError, no_such_overload

@@ -1,7 +1,5 @@
 """Evaluates CEL function calls: picks the overload that fits the arguments, calls it and counts its cost."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 

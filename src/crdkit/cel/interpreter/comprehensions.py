@@ -1,7 +1,5 @@
 """Runs the loops behind CEL's macros, such as ``all``, ``exists``, ``map`` and ``filter``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from crdkit.apimachinery.meta.records import record

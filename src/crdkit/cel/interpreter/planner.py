@@ -1,7 +1,5 @@
 """Converts a type-checked CEL syntax tree into nested Python closures that evaluate it. This is called planning."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from crdkit.apimachinery.meta.features import Feature

@@ -1,9 +1,7 @@
 """The interpreter's data types: compiled CEL subexpressions ("plans"), and the state of a running evaluation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.cel.errors import CostLimitExceeded, EvaluationError
@@ -74,7 +72,7 @@ class Conditional:
     qualifiers: tuple[Qualifier, ...] = ()
 
 
-Plan: TypeAlias = Constant | Attribute | Conditional | Evaluator
+type Plan = Constant | Attribute | Conditional | Evaluator
 
 
 def value_or_error(evaluate: Evaluator, frame: Frame) -> Value:

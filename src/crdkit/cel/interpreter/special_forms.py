@@ -3,8 +3,6 @@
 Indexing and lookups in constant lists are here too, since they do not run as ordinary function calls either.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Final

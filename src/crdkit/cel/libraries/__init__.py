@@ -1,7 +1,5 @@
 """The Kubernetes CEL libraries, and which libraries each Kubernetes version enables."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,11 +1,7 @@
 """The IP address and network values that CEL's ``ip()`` and ``cidr()`` return. They behave like Go's net/netip."""
 
-from __future__ import annotations
-
 import ipaddress
-from typing import ClassVar, Final
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.gocompat import netip
 from crdkit.apimachinery.gocompat.fmt import quote

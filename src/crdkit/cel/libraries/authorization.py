@@ -3,12 +3,8 @@
 For example: ``authorizer.group('').resource('pods').check('get').allowed()``.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import ClassVar, Final, NamedTuple, Protocol
-
-from typing_extensions import override
+from typing import ClassVar, Final, NamedTuple, Protocol, override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.validation import names

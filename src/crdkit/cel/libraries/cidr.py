@@ -1,7 +1,5 @@
 """The Kubernetes CIDR library: ``cidr('10.0.0.0/8').containsIP('10.1.2.3')``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final
 

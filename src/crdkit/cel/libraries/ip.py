@@ -1,7 +1,5 @@
 """The Kubernetes IP address library: ``ip('127.0.0.1').isLoopback()``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat.netip import AddressError

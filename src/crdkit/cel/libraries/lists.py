@@ -1,7 +1,5 @@
 """The Kubernetes list library: ``isSorted``, ``sum``, ``min``, ``max``, ``indexOf`` and ``lastIndexOf``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import reduce
 from itertools import pairwise

@@ -1,12 +1,8 @@
 """The Kubernetes format library: ``format.dns1123Label().validate('my-name')``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import cache, partial
-from typing import ClassVar, Final
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.gocompat import net_url, strfmt
 from crdkit.apimachinery.meta.validation import names, urls

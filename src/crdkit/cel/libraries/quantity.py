@@ -1,12 +1,8 @@
 """The Kubernetes quantity library: ``quantity('1.5Gi').isGreaterThan(quantity('1G'))``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
-from typing import ClassVar, Final
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.quantity import DECIMAL_EXPONENT, Quantity, QuantityError, parse_quantity

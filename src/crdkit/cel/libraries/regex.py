@@ -1,7 +1,5 @@
 """The Kubernetes regex library: ``find`` and ``findAll``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.cel.costs import CallSite, Cost, Interval, by_sizes, regex_cost, string_cost

@@ -1,7 +1,5 @@
 """The Kubernetes semver library: ``semver('1.2.3').isLessThan(semver('1.10.0'))``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.cel.costs import fixed, traversal

@@ -1,11 +1,7 @@
 """Semantic versions, parsed and ordered like github.com/blang/semver, which Kubernetes uses."""
 
-from __future__ import annotations
-
 import re
-from typing import ClassVar, Final, TypeAlias
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.cel.errors import no_such_overload
@@ -14,7 +10,7 @@ from crdkit.cel.values import MAX_UINT, Opaque, Value
 
 SEMVER: Final = object_type("kubernetes.Semver")
 
-Identifier: TypeAlias = tuple[bool, int, str]
+type Identifier = tuple[bool, int, str]
 """The sort key of a pre-release identifier: whether it is alphanumeric, its number and its string."""
 
 _UINT_DIGITS: Final = 20

@@ -1,11 +1,7 @@
 """The Kubernetes URL library: ``url('https://example.com/a?b=c').getHost() == 'example.com'``."""
 
-from __future__ import annotations
-
 from functools import cache, partial
-from typing import ClassVar, Final
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.gocompat import net_url
 from crdkit.apimachinery.meta.features import Feature

@@ -3,12 +3,8 @@
 Conversion is lazy: a nested value that does not match its schema only causes an error when it is accessed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.features import Feature

@@ -1,7 +1,5 @@
 """Derives CEL types from schemas, with the size bounds that cost estimation needs."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterator
 from dataclasses import field

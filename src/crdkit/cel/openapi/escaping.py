@@ -1,7 +1,5 @@
 """Escaping of property names as CEL identifiers: ``a-b`` becomes ``a__dash__b``."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Converts strings with the formats date, date-time, duration and byte to CEL values."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Final
 

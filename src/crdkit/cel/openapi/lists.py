@@ -1,7 +1,5 @@
 """CEL lists backed by JSON arrays, with the semantics of each ``x-kubernetes-list-type``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 

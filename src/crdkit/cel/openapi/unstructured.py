@@ -1,8 +1,6 @@
 """The base class of CEL values that are backed by JSON."""
 
-from __future__ import annotations
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import deep_equal

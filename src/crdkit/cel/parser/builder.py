@@ -1,7 +1,5 @@
 """Creates syntax tree nodes for the CEL parser, expands macros, and reports invalid literals and reserved names."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Splits a CEL expression into tokens. Characters that form no token are reported and skipped."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

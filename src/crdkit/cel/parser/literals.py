@@ -1,7 +1,5 @@
 """Conversion of literal tokens to values. Each function raises `ValueError` with cel-go's message."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Final

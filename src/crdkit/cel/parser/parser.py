@@ -4,10 +4,8 @@ Parsing continues after a syntax error, so that later errors are reported too. F
 https://github.com/google/cel-spec/blob/master/doc/langdef.md#syntax.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Final, TypeVar
+from typing import Final
 
 from crdkit.apimachinery.gocompat import nesting
 from crdkit.apimachinery.meta.records import record
@@ -48,8 +46,6 @@ _AFTER_BRANCH: Final = _COLON.union(_PRECEDENCE)
 _AFTER_PRIMARY: Final = END | {Kind.DOT, Kind.LBRACKET}
 _AFTER_ARGUMENT: Final = frozenset({Kind.COMMA, Kind.RPAREN})
 _UNPARSED: Final = ErrorNode(0, BEFORE_START)
-
-T = TypeVar("T")
 
 
 @record
@@ -278,7 +274,7 @@ class _Parser(RecoveringParser):
             length += 2
         return "".join(self.advance().text for _ in range(length)) if self.peek(length).kind is Kind.LBRACE else ""
 
-    def _items(self, state: str, first: Kinds, parse_item: Callable[[], T], closing: Kind) -> list[T]:
+    def _items[T](self, state: str, first: Kinds, parse_item: Callable[[], T], closing: Kind) -> list[T]:
         """Parse a bracketed, comma-separated sequence such as ``[1, 2]``, calling ``parse_item`` for each item.
 
         ``first`` has the kinds of token that can start an item, and ``closing`` is the closing bracket. ``state``

@@ -7,8 +7,6 @@ ahead to a token at which parsing can continue.
 In a set of expected tokens, ``EPSILON`` means that the current rule may end there.
 """
 
-from __future__ import annotations
-
 from typing import Final, Self
 
 from crdkit.cel.parser.lexer import TokenStream

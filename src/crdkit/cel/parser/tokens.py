@@ -1,7 +1,5 @@
 """The tokens of CEL. Their kinds are declared in the order in which cel-go's syntax errors list them."""
 
-from __future__ import annotations
-
 from enum import IntEnum, auto
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Arithmetic operators: overflow-checked 64-bit integers, IEEE 754 doubles, concatenation and time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from typing import Final

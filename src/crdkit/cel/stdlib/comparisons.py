@@ -1,7 +1,5 @@
 """Equality and ordering operators."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from itertools import permutations

@@ -1,7 +1,5 @@
 """CEL's operations on lists and maps, such as ``x[i]``, ``a in x`` and ``size(x)``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.cel import macros

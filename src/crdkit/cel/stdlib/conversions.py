@@ -1,7 +1,5 @@
 """Type conversions: ``int``, ``uint``, ``double``, ``string``, ``bytes``, ``bool``, ``type`` and ``dyn``."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Final

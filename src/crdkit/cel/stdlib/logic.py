@@ -3,8 +3,6 @@
 Only ``!`` is implemented here. The others short-circuit, so the interpreter handles them itself.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.cel import macros

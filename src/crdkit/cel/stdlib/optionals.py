@@ -1,7 +1,5 @@
 """CEL's optional values and their functions, such as ``optional.of(x)``, ``hasValue()`` and ``orValue(y)``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.cel import macros

@@ -1,7 +1,5 @@
 """Regular expression searches with the semantics of Go's regexp package."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.gocompat import regexp
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.limits import check_time, reserve

@@ -1,7 +1,5 @@
 """The standard string functions: ``contains``, ``startsWith``, ``endsWith`` and ``matches``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import Final
 

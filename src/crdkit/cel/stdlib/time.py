@@ -1,7 +1,5 @@
 """The ``timestamp`` and ``duration`` conversions and their accessors, such as ``getHours``."""
 
-from __future__ import annotations
-
 import zoneinfo
 from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, datetime, timedelta, tzinfo
@@ -74,7 +72,7 @@ def _declare_validator(function: str, convert: Mapping[type, Callable[[Value], V
             return
         try:
             convert[argument.value.__class__](argument.value)
-        except (EvaluationError, KeyError):
+        except EvaluationError, KeyError:
             yield argument, f"invalid {function} argument"
 
     LIBRARY.declare(function).validate = check

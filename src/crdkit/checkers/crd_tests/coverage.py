@@ -1,7 +1,5 @@
 """Records which CEL rules of a CRD have been seen to pass and to fail."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import field
 

@@ -1,7 +1,5 @@
 """Compares the result of a write with the ``expect`` section of a test case."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from crdkit.apimachinery.meta.paths import FieldPath, format_path

@@ -1,7 +1,5 @@
 """Validation of the YAML files that ``crdkit test`` runs. It is strict, so a misspelled expectation cannot pass."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

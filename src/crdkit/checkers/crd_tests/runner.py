@@ -1,7 +1,5 @@
 """Runs the cases in ``crdkit test`` files by simulating their creates and updates against the CRDs they name."""
 
-from __future__ import annotations
-
 import glob
 import os
 from collections.abc import Callable, Iterable, Sequence

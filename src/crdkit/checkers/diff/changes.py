@@ -4,8 +4,6 @@ Comparing two schemas gives a `Difference` for each changed keyword. Its `Probe`
 difference and the result of that search become a `CRDChange`, which is what the report shows.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import field

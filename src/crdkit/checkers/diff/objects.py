@@ -4,8 +4,6 @@ Each object is written in a dry run with the old CRD and with the new CRD, and t
 the object already has with the old CRD is not reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, field, replace
 

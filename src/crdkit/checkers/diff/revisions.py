@@ -9,8 +9,6 @@ The second half of the module pairs each new chart with the old chart that it up
 predict what ``helm upgrade`` does to each CRD.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace

@@ -5,15 +5,11 @@ server-side apply all send different ones. `TargetCluster` builds the request of
 object straight into storage, since that object may be older than the rules that would now reject it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import enum
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath

@@ -1,7 +1,5 @@
 """The public `CRD` class, which validates, prunes, defaults and converts custom resources without a server."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import cached_property

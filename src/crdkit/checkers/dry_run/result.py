@@ -1,7 +1,5 @@
 """The result of a dry-run write: the object that would be stored, or the validation errors."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterable
 from itertools import zip_longest

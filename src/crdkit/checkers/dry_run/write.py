@@ -1,7 +1,5 @@
 """Runs the server's decoding, defaulting and validation for a create or update, without storing the object."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import field
 from typing import Final

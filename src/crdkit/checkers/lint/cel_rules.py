@@ -1,7 +1,5 @@
 """Lint rules that analyze the expressions in x-kubernetes-validations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

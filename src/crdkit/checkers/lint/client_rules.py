@@ -1,7 +1,5 @@
 """Lint rules for schemas that reject the requests of a typed client. Each finding is proven by such a request."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Lint rules that inspect a whole CRD or compare it with other CRDs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from typing import Final

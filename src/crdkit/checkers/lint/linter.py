@@ -1,10 +1,8 @@
 """Runs the server's CRD validation, then the lint rules on each valid CRD."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apiextensions.crd.warnings import FormatWarning
@@ -28,7 +26,6 @@ _VERSION_RULES: Final = (*version_rules.RULES, *client_rules.RULES, *unsatisfiab
 _NODE_RULES: Final = (*cel_rules.RULES, *node_rules.RULES)
 RULES: Final[tuple[LintRule[Any], ...]] = (*crd_rules.RULES, *crd_rules.INPUT_RULES, *_VERSION_RULES, *_NODE_RULES)
 DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
-_Target = TypeVar("_Target")
 _Limit = Callable[[str], AbstractContextManager[object]]
 
 
@@ -99,8 +96,8 @@ def _violations(target: CRDInInput, enabled: frozenset[str]) -> Iterator[tuple[L
             yield from _apply(_NODE_RULES, node, path, enabled)
 
 
-def _apply(
-    rules: Iterable[LintRule[_Target]], target: _Target, path: FieldPath, enabled: frozenset[str]
+def _apply[Target](
+    rules: Iterable[LintRule[Target]], target: Target, path: FieldPath, enabled: frozenset[str]
 ) -> Iterator[tuple[LintRule[Any], Violation]]:
     for rule in rules:
         if rule.id in enabled:

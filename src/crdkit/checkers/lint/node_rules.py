@@ -1,7 +1,5 @@
 """Lint rules that check the schema of each field separately, such as its pattern, enum, default or limits."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,9 +1,7 @@
 """The types that lint rules are built from, and the facts about a schema node that several rules need."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
-from typing import Final, Generic, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apiextensions.schema import structural
@@ -13,7 +11,6 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.report.findings import Severity, field_label
 from crdkit.checkers.samples.nodes import Node
 
-Checked = TypeVar("Checked")
 _SET_BY_SERVER: Final = (ROOT / "apiVersion", ROOT / "kind", METADATA, METADATA / "name")
 _KEYWORD_TYPES: Final = {
     **dict.fromkeys(("required", "properties", "additionalProperties", "minProperties", "maxProperties"), ("object",)),
@@ -37,7 +34,7 @@ class Violation(NamedTuple):
 
 
 @record
-class LintRule(Generic[Checked]):
+class LintRule[Checked]:
     """A lint rule with its rationale and suggested fix. ``check`` takes a schema node, a version or a CRD."""
 
     id: str
@@ -48,7 +45,7 @@ class LintRule(Generic[Checked]):
     """Warning for a likely bug; note for a style rule, which runs only on request."""
 
 
-class Rules(list[LintRule[Checked]]):
+class Rules[Checked](list[LintRule[Checked]]):
     """The lint rules for one kind of target, in the order in which they are defined."""
 
     def rule(

@@ -5,8 +5,6 @@ them if it accepts any value of the field's type. A keyword for which there is n
 left out of the schema. That can only make it accept more, so a field that does accept a value is never reported.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import sys

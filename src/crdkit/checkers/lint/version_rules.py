@@ -1,7 +1,5 @@
 """Lint rules that inspect one CRD version."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Caches downloads, parsed YAML and the output of Helm and kustomize in the user's cache directory."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import hashlib

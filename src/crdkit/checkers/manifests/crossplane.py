@@ -3,8 +3,6 @@
 See https://docs.crossplane.io/latest/composition/composite-resource-definitions/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final

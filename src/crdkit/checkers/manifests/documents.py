@@ -5,8 +5,6 @@ kubectl, this goes on after a malformed YAML document. Each `Document` keeps its
 looked up only if a finding needs it.
 """
 
-from __future__ import annotations
-
 import errno
 import json as standard_json
 import re
@@ -15,9 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import nullcontext
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeAlias
-
-from typing_extensions import override
+from typing import Any, Final, NamedTuple, override
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.gocompat.json import JsonError
@@ -196,9 +192,9 @@ def read_bytes(path: str) -> bytes:
     return bytes(content)
 
 
-ParsedYaml: TypeAlias = tuple[Json, list[tuple[str, str, int]]]
+type ParsedYaml = tuple[Json, list[tuple[str, str, int]]]
 """The value of a YAML document, and the fields of a `DuplicateKey` for each repeated key. It can be marshaled."""
-YamlReader: TypeAlias = Callable[[bytes], ParsedYaml]
+type YamlReader = Callable[[bytes], ParsedYaml]
 
 
 def read_yaml(text: bytes) -> ParsedYaml:
@@ -320,7 +316,7 @@ def _split_json(text: str) -> Iterator[tuple[int, int, int]]:
         start = match.start()
         try:
             end = _JSON_DECODER.raw_decode(text, start)[1]
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             end = len(text)  # the caller's decoder reports the error
         yield start, end, line
 

@@ -3,8 +3,6 @@
 The files may come from an untrusted pull request, whose links could otherwise put a secret file into a report.
 """
 
-from __future__ import annotations
-
 import errno
 import glob
 import os
@@ -88,7 +86,7 @@ def _verified_target(path: Path) -> Path | None:
     try:
         target = Path(os.path.realpath(path, strict=True))
         return target if target.samefile(path) else None
-    except (FileNotFoundError, NotADirectoryError, PermissionError):
+    except FileNotFoundError, NotADirectoryError, PermissionError:
         # The path cannot be opened, or is a pipe in /dev/fd. But the path that `locate` makes of it may be readable.
         located = locate(path)
         if located != path:

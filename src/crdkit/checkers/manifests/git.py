@@ -1,7 +1,5 @@
 """Resolves inputs of the form ``REVISION:PATH``, and copies their files out of git into a temporary directory."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 from collections.abc import Sequence

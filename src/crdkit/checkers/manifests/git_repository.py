@@ -1,7 +1,5 @@
 """Runs git on a repository without using any configuration, hook or repository that was committed as files."""
 
-from __future__ import annotations
-
 import io
 import os
 import re

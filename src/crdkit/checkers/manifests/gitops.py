@@ -5,8 +5,6 @@ one, for two reasons. The report must say that more is deployed than was checked
 once Flux or Argo CD has added values or patches, so an error in that file may be false.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import PurePosixPath

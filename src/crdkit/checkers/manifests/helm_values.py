@@ -3,8 +3,6 @@
 Helm does not say which value went into which field. So values are matched by their text and by the words in their keys.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Reads the annotations of Helm's hooks. See https://helm.sh/docs/topics/charts_hooks/."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

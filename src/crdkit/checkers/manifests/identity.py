@@ -1,7 +1,5 @@
 """Reads the kind, namespace and name of unvalidated manifests, tolerating missing or mistyped fields."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Final, NamedTuple
 

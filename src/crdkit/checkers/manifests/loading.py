@@ -4,8 +4,6 @@ Local paths go through the stages that `crdkit.checkers.manifests` lists. So doe
 copied to a temporary directory. The content of a URL or a cluster is only parsed.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import tempfile

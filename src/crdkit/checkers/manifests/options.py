@@ -1,7 +1,5 @@
 """The options that control how manifests are read, and the configuration file that can set them."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Mapping
 from dataclasses import field

@@ -1,7 +1,5 @@
 """Defines where an object comes from: its overlay, the tool that deploys it, and what was assumed to render it."""
 
-from __future__ import annotations
-
 import enum
 from typing import Final, NamedTuple
 

@@ -3,21 +3,18 @@
 The processes are forked for one list of tasks, so that they inherit the parsed manifests and need not be sent any.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import threading
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.sandbox import processes
 from crdkit.system import SYSTEM
 
-_Result = TypeVar("_Result")
 _BATCHES_PER_JOB: Final = 16
 _SAMPLE_SECONDS: Final = 0.1
 _WORTH_FORKING_SECONDS: Final = 0.25
@@ -30,15 +27,15 @@ def can_fork() -> bool:
     return SYSTEM.is_fork_safe and threading.active_count() == 1
 
 
-def run_all(
-    tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress = NO_PROGRESS, *, at_once: bool = False
-) -> list[_Result]:
+def run_all[Result](
+    tasks: Sequence[Callable[[], Result]], jobs: int, progress: Progress = NO_PROGRESS, *, at_once: bool = False
+) -> list[Result]:
     """Call each task, and return the results in order. Each task counts as one step of ``progress``.
 
     Tasks run in this process until their duration shows that forking is worthwhile. If `can_fork`, up to ``jobs``
     workers then run the rest, or all tasks with ``at_once``. Results and exceptions must therefore be picklable.
     """
-    results: list[_Result] = []
+    results: list[Result] = []
     started = time.monotonic()
     for done, task in enumerate(tasks):
         spent = time.monotonic() - started
@@ -52,7 +49,7 @@ def run_all(
     return results
 
 
-def _run_forked(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress) -> list[_Result]:
+def _run_forked[Result](tasks: Sequence[Callable[[], Result]], jobs: int, progress: Progress) -> list[Result]:
     from concurrent.futures import ProcessPoolExecutor  # noqa: PLC0415 (small inputs need no workers)
     from multiprocessing import active_children, get_context  # noqa: PLC0415
 

@@ -3,8 +3,6 @@
 `loading.load` reads all paths together, and returns the objects in the order in which it has rendered them.
 """
 
-from __future__ import annotations
-
 import glob
 from collections.abc import Sequence
 from functools import cache

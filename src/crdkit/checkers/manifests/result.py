@@ -1,7 +1,5 @@
 """Defines `Manifests`, the result of reading a command's input, and adds its skipped files to a report."""
 
-from __future__ import annotations
-
 from dataclasses import field
 
 from crdkit.apimachinery.meta.records import record

@@ -70,7 +70,7 @@ def download(url: str) -> bytes:
                     raise NoInput(f"cannot read {url}: larger than {documents.MAX_BYTES} bytes")
                 if time.monotonic() > deadline:
                     raise NoInput(f"cannot read {url}: timed out after {_TOTAL_SECONDS} seconds")
-    except (httpx2.InvalidURL, UnicodeError):  # The message may quote part of a password as the port or the host.
+    except httpx2.InvalidURL, UnicodeError:  # The message may quote part of a password as the port or the host.
         raise NoInput(f"cannot read {url}: the URL is malformed") from None
     except httpx2.HTTPError as error:
         raise NoInput(f"cannot read {url}: {error}") from error

@@ -5,8 +5,6 @@ that is empty or incomplete must not pass. And nobody can open a stream at the l
 named together with the source that its renderer has marked on it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

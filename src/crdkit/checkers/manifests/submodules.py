@@ -7,8 +7,6 @@ only given the object directories of the submodules. The ID of a commit is enoug
 The submodules of the working tree are read as ordinary files. `not_checked_out` finds those that are absent or stale.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

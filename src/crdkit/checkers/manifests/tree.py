@@ -3,13 +3,11 @@
 Its `Coverage` records what has become of each file, so that every one is either used or skipped with a reason.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property, partial, wraps
 from pathlib import Path
-from typing import Any, Concatenate, Final, NamedTuple, ParamSpec, Protocol, TypeVar
+from typing import Any, Concatenate, Final, NamedTuple, Protocol
 
 from crdkit.checkers.manifests import documents, files, parallel
 from crdkit.checkers.manifests.cache import Cache
@@ -21,8 +19,6 @@ from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _PIECE_BYTES: Final = 64 << 10
-_Arguments = ParamSpec("_Arguments")
-_Value = TypeVar("_Value")
 RENDERING_FAILED: Final = "rendering failed"
 """The `Unchecked.detail` for the files of a failed build."""
 
@@ -186,17 +182,17 @@ class Tree:
         return [document for path in paths for document in documents.objects(self.read(path))]
 
 
-def once_per_tree(
-    function: Callable[Concatenate[Tree, _Arguments], _Value],
-) -> Callable[Concatenate[Tree, _Arguments], _Value]:
+def once_per_tree[**Arguments, Value](
+    function: Callable[Concatenate[Tree, Arguments], Value],
+) -> Callable[Concatenate[Tree, Arguments], Value]:
     """Cache the results of a function like `functools.cache`, but only for the life of the tree that it is given."""
 
     @wraps(function)
-    def cached(tree: Tree, /, *arguments: _Arguments.args, **keywords: _Arguments.kwargs) -> _Value:
+    def cached(tree: Tree, /, *arguments: Arguments.args, **keywords: Arguments.kwargs) -> Value:
         key = (function, *arguments, *keywords.items())
         if key not in tree.memo:
             tree.memo[key] = function(tree, *arguments, **keywords)
-        result: _Value = tree.memo[key]
+        result: Value = tree.memo[key]
         return result
 
     return cached

@@ -3,8 +3,6 @@
 See https://fluxcd.io/flux/components/kustomize/kustomizations/#post-build-variable-substitution.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A JSON client for any Kubernetes API server."""
 
-from __future__ import annotations
-
 import re
 import threading
 import time

@@ -1,18 +1,15 @@
 """Configures an HTTP client for a kubeconfig context: TLS, the proxy and impersonation."""
 
-from __future__ import annotations
-
 import ipaddress
 import ssl
 import tempfile
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, override
 from urllib.parse import quote
 
 import httpx2
-from typing_extensions import override
 
 from crdkit.checkers.remote.kubeconfig import Cluster, ConfigError, Context, Impersonation
 
@@ -66,7 +63,7 @@ def http_client(context: Context, certificate: bytes) -> httpx2.Client:
 
 
 def _tls_context(cluster: Cluster, certificate: bytes) -> ssl.SSLContext:
-    # From Python 3.13, `ssl.create_default_context` rejects certificates that kubectl accepts.
+    # `ssl.create_default_context` rejects certificates that kubectl accepts.
     tls = _TLSContext(ssl.PROTOCOL_TLS_CLIENT)
     tls.server_name = cluster.tls_server_name
     tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # The authority may be an intermediate one.

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins.
 """
 
-from __future__ import annotations
-
 import base64
 import os
 import re

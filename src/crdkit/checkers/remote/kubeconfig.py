@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files.
 """
 
-from __future__ import annotations
-
 import base64
 import os
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Findings that a team has accepted, which are not reported again."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -124,7 +122,7 @@ def _parse(data: bytes) -> Json:
     kept = [text for marker, text in zip(rest[::2], rest[1::2], strict=True) if marker.startswith((b"<", b">"))]
     try:
         return json.loads(b"".join([first, *kept]))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 

@@ -3,8 +3,6 @@
 Any format can end up in the log of a CI job, so none may contain a command for a terminal or a CI runner.
 """
 
-from __future__ import annotations
-
 import json as stdlib_json
 import re
 from collections.abc import Collection, Mapping

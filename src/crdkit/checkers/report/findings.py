@@ -1,7 +1,5 @@
 """The findings of the checkers and of ``crdkit explore``, independent of the output format."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 from collections import Counter

@@ -1,7 +1,5 @@
 """Formats reports as text, Markdown, JSON, JUnit XML, SARIF or GitHub Actions annotations."""
 
-from __future__ import annotations
-
 import enum
 import os
 from collections import Counter

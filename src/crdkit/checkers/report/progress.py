@@ -1,7 +1,5 @@
 """The interface through which long operations report their progress."""
 
-from __future__ import annotations
-
 from typing import Final
 
 

@@ -1,7 +1,5 @@
 """The record of something that was not checked, and the table of the reasons for it."""
 
-from __future__ import annotations
-
 import enum
 from typing import Final, NamedTuple
 

@@ -3,8 +3,6 @@
 Each CRD is validated separately, so conflicts between CRDs are not reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Turns the server's response to a manifest into findings with line numbers. Their severity is decided here."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,11 +1,9 @@
 """Explains why a manifest's apiVersion and kind are not served, and suggests what was meant."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
@@ -18,7 +16,7 @@ from crdkit.checkers.dry_run.result import ValidationResult, error_at
 from crdkit.checkers.manifests.identity import GroupKind, builtin_groups, group_kind
 
 _VERSION: Final = re.compile(r"/v(\d{1,9})(?:(alpha|beta)(\d{1,9}))?$")
-KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
+type KnownKinds = Mapping[GroupKind, Sequence[str]]
 """The apiVersions in which each kind is served."""
 
 

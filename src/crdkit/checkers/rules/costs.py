@@ -1,7 +1,5 @@
 """Cost estimates for the CEL rules of CRDs, with suggested limits, formatted as text or JSON."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import field

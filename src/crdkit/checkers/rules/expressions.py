@@ -1,7 +1,5 @@
 """Evaluation of a single CEL expression, optionally type-checked against a CRD schema."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -3,8 +3,6 @@
 A CRD does not name its types, so parts of its schema are compared with the table of built-in types.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from functools import cache, lru_cache

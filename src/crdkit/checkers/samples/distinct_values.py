@@ -3,8 +3,6 @@
 The values of `scalars` are the same for every field, which makes a sample easy to read.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Callable, Iterable, Iterator

@@ -5,8 +5,6 @@ This is the one generator for samples, proofs, the conversion test and explore's
 `generate` quickly leaves fields out, and `full` repairs each field in turn, which is slow but keeps the most.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Collects the field names and constants that a schema's constraints mention, to guide example generation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import field
 

@@ -1,7 +1,5 @@
 """Navigates a CRD's schema and validates values for single fields, without building a whole custom resource."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Generates sample custom resources for a CRD, and checks that the API server would accept them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -3,8 +3,6 @@
 Callers must validate the suggestions.
 """
 
-from __future__ import annotations
-
 import functools
 import math
 import random
@@ -12,10 +10,9 @@ import re
 import warnings
 from collections.abc import Iterator
 from itertools import permutations
-from typing import Any, Final
+from typing import Any, Final, override
 
 from rstr.xeger import Xeger
-from typing_extensions import override
 
 from crdkit.apiextensions.schema.patterns import compile_pattern
 from crdkit.apiextensions.schema.structural import Structural
@@ -269,7 +266,7 @@ def _matching_strings(pattern: str) -> tuple[str, ...]:
         try:
             for _ in range(_MATCHES_PER_PATTERN):
                 strings.append(generator.xeger(pattern))  # noqa: PERF401 (the first ones are kept after an exception)
-        except (re.error, IndexError, RecursionError):  # IndexError: a character class has no printable member
+        except re.error, IndexError, RecursionError:  # IndexError: a character class has no printable member
             return ()
         except _TooManySteps:
             return tuple(strings)

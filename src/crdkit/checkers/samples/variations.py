@@ -5,13 +5,9 @@ each edit takes time. So the variations are ranked by how likely an operator is 
 rejects are left out.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths

@@ -1,15 +1,11 @@
 """The files that a confined program may use, and whether this machine can confine it."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Collection
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
-from typing import NamedTuple, TypeVar
-
-_Result = TypeVar("_Result")
+from typing import NamedTuple
 
 
 class Access(NamedTuple):
@@ -20,14 +16,14 @@ class Access(NamedTuple):
     writable: Collection[Path] = ()
 
 
-def call_confined(access: Access, function: Callable[[], _Result]) -> _Result:
+def call_confined[Result](access: Access, function: Callable[[], Result]) -> Result:
     """Call a function in a new thread that the kernel confines, along with the processes that it starts.
 
     A thread is far cheaper than a copy of this process, and unlike ``preexec_fn`` is safe beside other threads.
     Raises `OSError` if the kernel cannot do that.
     """
 
-    def call() -> _Result:
+    def call() -> Result:
         if sys.platform != "linux":
             raise OSError("the sandbox needs Linux")
         from crdkit.checkers.sandbox import linux  # noqa: PLC0415 (only for Linux)

@@ -4,8 +4,6 @@ A shim needs the user's home and variables, which a renderer must not have. So i
 without any input, to show which program it starts.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import tempfile

@@ -4,8 +4,6 @@ Landlock limits which files can be opened. seccomp rejects the system calls that
 socket(2). See https://docs.kernel.org/userspace-api/landlock.html and seccomp(2).
 """
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import os

@@ -4,8 +4,6 @@ The version manager must not read the checkout's files itself, since they can al
 to run. It gets only a `Pin.line`, which can select nothing but a release of the program's own project.
 """
 
-from __future__ import annotations
-
 import re
 import stat
 import tomllib

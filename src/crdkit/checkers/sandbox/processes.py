@@ -1,7 +1,5 @@
 """Runs a program with limits on its time, its memory and its output."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

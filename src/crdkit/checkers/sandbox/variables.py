@@ -1,7 +1,5 @@
 """The environment variables that each kind of program gets."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Sends manifests to a running server and turns its responses into findings, for ``run``, ``ui`` and ``explore``."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections.abc import Callable, Sequence

@@ -8,8 +8,6 @@ has too is certain. For any other error, `_is_certain` decides. An object is *ap
 with placeholders, such as empty functions in place of a library chart that is missing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Final

@@ -5,8 +5,6 @@ CRDs, Namespaces, policies and classes that affect them. Context can therefore b
 checks it and reports its findings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

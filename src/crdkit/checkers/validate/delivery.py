@@ -1,7 +1,5 @@
 """Decides how an object reaches the API server: as Helm sends it, or else as the user has said."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from crdkit.apimachinery.gocompat import json

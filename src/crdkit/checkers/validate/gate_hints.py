@@ -4,12 +4,10 @@ A *faulty* field is one that the server has rejected, or has silently dropped. T
 all gates on. If that fixes the field, bisection finds the gates that are needed. So no list of gated fields is kept.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import AsyncExitStack
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
@@ -23,7 +21,7 @@ from crdkit.checkers.manifests.identity import builtin_groups
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.validate.plan import Step
 
-_Gates: TypeAlias = tuple[str, ...]
+type _Gates = tuple[str, ...]
 _NOT_STORED_AS_SENT: Final = ("metadata", "status", "stringData")
 """The fields that the server changes or drops whatever its gates are."""
 

@@ -10,8 +10,6 @@ overlays it borrows only CRDs, PriorityClasses and RuntimeClasses, without which
 would be rejected. For example, an application gets its CRD from the overlay that installs the operator.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

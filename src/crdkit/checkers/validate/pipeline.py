@@ -5,8 +5,6 @@ state if it is a git revision. Something is *unrendered* if it deploys objects t
 HelmRelease, or a chart whose dependency was not downloaded.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ Each manifest becomes a `Step`. Its `Role` says why it is applied, and its `Stag
 that affect others, such as CRDs, Namespaces and policies: every stage but the last.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ For example, a Deployment with ``hostNetwork`` is accepted in a namespace that e
 Security, but never gets a pod. `workloads` builds the pod. Its errors are reported at the workload's own fields.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

@@ -5,8 +5,6 @@ divided those. Each such group begins with the cluster's quotas, and each of its
 ones have left them. The in-memory server does the rejecting.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Sequence
 from typing import Final

@@ -6,8 +6,6 @@ client-side upgrade computes its patches from the recorded manifests. An object 
 release's ownership metadata, if it exists. See https://helm.sh/docs/topics/advanced/#storage-backends.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 import zlib
@@ -144,7 +142,7 @@ def _current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonOb
         compressed = base64.b64decode(base64.b64decode(string_at(secrets[max(secrets)], "data", "release")))
         decompressor = zlib.decompressobj(16 + zlib.MAX_WBITS)  # The 16 selects the gzip format.
         return mapping_at(json.decode(decompressor.decompress(compressed, documents.MAX_BYTES)))
-    except (ValueError, zlib.error):
+    except ValueError, zlib.error:
         return None
 
 

@@ -12,8 +12,6 @@ This is what happens to a manifest of the input (`Runner._check`):
 5. `_add_findings` and `_add_advice`: the response becomes findings, in which the uncertain errors are warnings.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace

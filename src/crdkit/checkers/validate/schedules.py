@@ -1,7 +1,5 @@
 """Says when Helm creates each object of a *release*, which is the objects of a chart. That is its *schedule*."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

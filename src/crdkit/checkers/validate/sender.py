@@ -6,8 +6,6 @@ stored only for the duration of `validate`, because manifests of several overlay
 old versions. Nothing here writes to a report.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

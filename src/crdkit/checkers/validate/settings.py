@@ -1,7 +1,5 @@
 """The options that say how manifests are applied."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient

@@ -5,8 +5,6 @@ create if its tool would not update the old object (`is_created`), or if the old
 (`predecessor`). `expanded` accounts for what a cluster changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from itertools import takewhile

@@ -1,7 +1,5 @@
 """Validates a set of manifests for one Kubernetes version. The package's docstring lists the steps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 

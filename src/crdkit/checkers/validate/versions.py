@@ -1,7 +1,5 @@
 """Merges the results of validating the same manifests against several Kubernetes versions into one report."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace

@@ -4,8 +4,6 @@ Each object is pruned and gets its defaults as on a server, is converted, and is
 fields that either version prunes are reported as lost.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The author of a CRD chooses the address of its webhook, so checking a CRD must n
 webhook that hangs must not cost a full timeout for each of thousands of objects either.
 """
 
-from __future__ import annotations
-
 from crdkit.apiserver.webhooks.caller import CallFailed, ConnectFailed, WebhookResponse
 from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import ClientConfig

@@ -1,7 +1,5 @@
 """``crdkit cel``: evaluate a CEL expression."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

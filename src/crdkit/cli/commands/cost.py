@@ -3,8 +3,6 @@
 It prints estimates, not findings. ``crdkit validate`` and ``lint`` report a rule that is too expensive.
 """
 
-from __future__ import annotations
-
 import sys
 
 import click

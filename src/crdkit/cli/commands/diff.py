@@ -1,7 +1,5 @@
 """``crdkit diff``: find breaking changes between two sets of CRDs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import permutations
 from typing import Any

@@ -1,7 +1,5 @@
 """``crdkit envtest``: run an operator's tests with crdkit in place of kube-apiserver and etcd."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Sequence
 from pathlib import Path

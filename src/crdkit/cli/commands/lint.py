@@ -1,7 +1,5 @@
 """``crdkit lint``: check CRDs for errors and likely mistakes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import click

@@ -1,7 +1,5 @@
 """``crdkit test``: run YAML test cases against CRDs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``crdkit ui``: open the web console on a temporary server, or on a trace."""
 
-from __future__ import annotations
-
 import math
 import os
 import threading

@@ -1,7 +1,5 @@
 """``crdkit validate``: validate manifests as the API server would."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import ExitStack
 from functools import wraps

@@ -1,7 +1,5 @@
 """Says who created or deleted an object, and whether it existed. It claims only what a section shows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 

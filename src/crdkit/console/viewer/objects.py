@@ -1,7 +1,5 @@
 """Sorts the lines of a section by the object that they are about."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import field
 

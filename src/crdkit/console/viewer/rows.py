@@ -1,7 +1,5 @@
 """Describes a line of a trace as a row of the timeline or of an object's history."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, groupby

@@ -1,7 +1,5 @@
 """Lists and filters the requests of a section, its notes, waits and log lines, and its changes that have no request."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Routes the requests of browsers for a trace: the session, and the summary, timeline and objects of each section."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import cached_property, partial
 from typing import Final

@@ -5,8 +5,6 @@ or the operator would be blamed for that. So a copy also gets other node ports, 
 choose the names of children.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from itertools import chain
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Plans what other clients do to the operator's objects, to their namespace and to what they depend on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -4,8 +4,6 @@ An edit changes one field. The values come from `checkers.samples.variations`, w
 module orders the edits, gives them IDs, and decides how many can share a run.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

@@ -5,8 +5,6 @@
 ``rewind`` one that it lists from a cache.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Plans the histories in which names collide or are unusual: the checks ``neighbors`` and ``names``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import count
 from typing import Final

@@ -1,7 +1,5 @@
 """Puts the plans of all checks together."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """`Samples`, which has what the plans need to know about the user's custom resources and the operator's objects."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from crdkit.apimachinery.meta import paths

@@ -6,8 +6,6 @@ writes that form, and this module reads it back from the user's file. The *scope
 selects the histories in which the difference is accepted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Selects what the operator itself has said about a finding: its conditions, its log and its Events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ each with a *lead* that probably causes the rest. Occurrences from different his
 one finding. A wrong guess only merges or splits findings, and loses no observation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """`ExplorationReport`, which has what all formats say about an exploration."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections import Counter

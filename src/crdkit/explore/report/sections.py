@@ -4,8 +4,6 @@ The viewer and the summary begin with what a failed test has waited for. So each
 for the step that has differed, and has the words of the finding.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Formats an exploration as JSON."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Words the title of a finding: what crdkit has done, and what has followed. A title says nothing about intent."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

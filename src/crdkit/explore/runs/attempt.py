@@ -1,7 +1,5 @@
 """`Attempt`, which builds the transcript of a history, and the wait for the end of its steps."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The simulated cluster in which one run at a time takes place."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Sequence
 from contextlib import ExitStack

@@ -9,8 +9,6 @@ while everything that the operator does can be attributed to one copy. Otherwise
 differed in a shared run, or was not finished there, is tried again alone.
 """
 
-from __future__ import annotations
-
 import time
 import zlib
 from collections.abc import Collection, Sequence

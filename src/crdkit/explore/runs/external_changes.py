@@ -4,8 +4,6 @@ A step with the phase ``PREPARATION`` only sets the stage, and its objects are n
 `StepFailed` if it ends early.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import Final

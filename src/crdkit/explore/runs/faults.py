@@ -5,8 +5,6 @@ sends the history's request. With ``rewind``, the restarted operator gets an out
 server whose cache is behind.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiserver.test_hooks.faults import Fault

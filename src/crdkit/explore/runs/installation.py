@@ -5,14 +5,12 @@ once, before the checkpoint, and a copy of that `Installation` runs the rest aft
 installation, so that one message has all of them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Final, NamedTuple, Protocol, TypeAlias
+from typing import Final, NamedTuple, Protocol
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.status import StatusError, failure
@@ -35,7 +33,7 @@ _HOOK_SECONDS: Final = 60
 """How long a hook may take. With Helm's five minutes, one that never ends would use up most of an exploration."""
 _READINESS_SECONDS: Final = 5
 """How long post-install hooks wait for the programs. The supervisor gives up on a pod that is blocked for ten."""
-_Split: TypeAlias = Callable[[Sequence[Document]], tuple[list[Document], list[Document]]]
+type _Split = Callable[[Sequence[Document]], tuple[list[Document], list[Document]]]
 
 
 class Supervisor(Protocol):

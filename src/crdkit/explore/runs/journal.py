@@ -4,8 +4,6 @@ The journal only collects, over the whole run. A `Recorder` cuts its content int
 of leader election, are kept apart, since they change all the time and would keep a run from coming to rest.
 """
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Starts the operator, restarts it as a kubelet would, and knows whether it is still starting."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable
 from typing import Final

@@ -3,12 +3,8 @@
 Each procedure raises `StepFailed` if it ends early.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.crd.defaulting import storage_versions
 from crdkit.apimachinery.meta.types import JsonObject

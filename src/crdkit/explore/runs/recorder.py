@@ -5,12 +5,10 @@ keeps only what concerns its namespace. It also *moves* what it keeps: it replac
 the original, so that the transcript can be compared with the reference.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import fields, replace
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, cast
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.explore.runs.run import Run
@@ -18,8 +16,6 @@ from crdkit.explore.scenario import Condition
 from crdkit.explore.transcripts.output import last_lines, with_quoted
 from crdkit.explore.transcripts.requests import Request
 from crdkit.explore.transcripts.transcript import Failure, Phase, Snapshot, StepTranscript
-
-T = TypeVar("T")
 
 _MAX_LINES: Final = 2000
 """How many of a step's last lines of output a transcript keeps. It only bounds the size of a transcript."""
@@ -99,7 +95,7 @@ class Recorder:
         """Return whether something that happened at a time and in a namespace belongs to the current step."""
         return seconds > self.steps[-1].began and self.namespace in ("", namespace)
 
-    def _moved(self, value: T) -> T:
+    def _moved[T](self, value: T) -> T:
         """Return a part of a transcript with the name of the original namespace in place of the name of the copy."""
         if not self.namespace:
             return value

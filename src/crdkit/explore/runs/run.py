@@ -1,7 +1,5 @@
 """`Run`, one start of the operator on a clean cluster."""
 
-from __future__ import annotations
-
 import os
 import time
 import zlib

@@ -1,7 +1,5 @@
 """`Setup`, which has everything that a worker process needs to make runs."""
 
-from __future__ import annotations
-
 import glob
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The main function of a worker process, and the messages that it exchanges with the `Explorer`."""
 
-from __future__ import annotations
-
 import os
 import signal
 import tempfile
@@ -133,7 +131,7 @@ class Worker:
                 self._perform_alone(job.histories[0])
         except (ExploreError, Rejected, StillBusy) as error:
             return JobEnded(str(error) or type(error).__name__)
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             raise
         except Exception:  # noqa: BLE001 (the other histories can still be tried)
             return JobEnded(traceback.format_exc(), is_internal_error=True)

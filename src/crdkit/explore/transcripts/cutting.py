@@ -1,7 +1,5 @@
 """Shortens the messages that a transcript keeps."""
 
-from __future__ import annotations
-
 
 def cut(text: str, length: int = 400) -> str:
     """Return at most ``length`` characters of a text, up to a space or a quote. So no word is cut in half."""

@@ -4,8 +4,6 @@
 and it reports an absent map as one difference. Masks and exemptions need the same path for a scalar in every run.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Iterable, Iterator, Sequence

@@ -5,14 +5,10 @@ the same request, often differ for the same cause. ``step`` is the number of a s
 the user's custom resources, and a *reference* is a run without any fault or edit.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import field
-from typing import ClassVar, Final, cast
-
-from typing_extensions import override
+from typing import ClassVar, Final, cast, override
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath, format_path

@@ -1,7 +1,5 @@
 """Matches the entries of ``--ignore``, and of ``ignore`` in a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from typing import Final

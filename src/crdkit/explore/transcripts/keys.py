@@ -1,7 +1,5 @@
 """Identifies objects by their `ObjectKey`, and recognizes those that Kubernetes itself maintains."""
 
-from __future__ import annotations
-
 from fnmatch import fnmatchcase
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads the log formats of common operator frameworks: zap, klog, logrus, pino and Python's ``logging``."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Sequence

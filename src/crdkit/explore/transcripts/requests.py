@@ -1,7 +1,5 @@
 """The requests of an operator."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 

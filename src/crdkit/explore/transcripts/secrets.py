@@ -1,7 +1,5 @@
 """Converts the values of a Secret between base64 and the text that transcripts have, so that they can be compared."""
 
-from __future__ import annotations
-
 import base64
 from typing import Final
 

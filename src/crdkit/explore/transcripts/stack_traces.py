@@ -5,8 +5,6 @@ Python prints the frames first and the exception last. The other languages print
 Handler failed``. Its *origin* is the innermost function that is not in a library.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple

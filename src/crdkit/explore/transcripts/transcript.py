@@ -1,7 +1,5 @@
 """`Transcript`, the record of what happened in one attempt at a history. It contains observations, and no verdict."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 from dataclasses import field

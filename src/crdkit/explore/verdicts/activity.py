@@ -4,8 +4,6 @@ None of these checks needs a second run, so they serve both the references and t
 differences, and the caller decides which of them matter in its step.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import pairwise

@@ -7,8 +7,6 @@ after the same step of the scenario.
 The differences are raw: the exemptions, and the decision which differences are errors, come later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import Final

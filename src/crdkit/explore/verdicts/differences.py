@@ -5,8 +5,6 @@ fails the command. Two runs seldom differ in exactly the same words, so differen
 `Difference.place` or, more loosely, their `Difference.symptom`.
 """
 
-from __future__ import annotations
-
 import base64
 import enum
 from collections.abc import Iterable, Iterator

@@ -4,8 +4,6 @@ An error fails the command, so it must be something that one run shows by itself
 field that differs from a fresh install is never an error, since it may be a design choice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -8,8 +8,6 @@ A *timeout reference* is a run without any fault or edit that waits for the whol
 the *wait key* of an observation are explained in `Observation`.
 """
 
-from __future__ import annotations
-
 import enum
 import logging
 from collections.abc import Callable, Iterator, Sequence

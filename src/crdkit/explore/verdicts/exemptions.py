@@ -5,11 +5,9 @@ install, and ``actual`` is the value in the history. The *masks* are the fields 
 The page ``docs/reference/exemptions.md`` is generated from the table at the end.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, Key, PathStep
@@ -59,7 +57,7 @@ class Context(NamedTuple):
     policy: Policy
 
 
-_Applies: TypeAlias = Callable[[Difference, Context], bool]
+type _Applies = Callable[[Difference, Context], bool]
 
 
 class Exemption(NamedTuple):

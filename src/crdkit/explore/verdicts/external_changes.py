@@ -6,12 +6,9 @@ narrower rule for the objects. The checks of requests, crashes and invariants ar
 all that applies to the deletion of a namespace.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import format_path

@@ -4,8 +4,6 @@ Other histories are compared with the reference, so they could never reveal what
 CSI operator has left a finalizer on a ClientProfile in every run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -9,8 +9,6 @@ A comparison with the reference cannot find what the reference gets wrong too, s
 A *sample* is a custom resource that the user has created.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from itertools import product
 from typing import Final

@@ -7,8 +7,6 @@ shows what changes by itself during a long wait, and any run can reveal a race i
 The *place* of a difference is its rule, object and field. Its *symptom* is the place without any names.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

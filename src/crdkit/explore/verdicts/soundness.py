@@ -5,8 +5,6 @@ scheduled or a handler that fails. All problems are collected, so that the user 
 CrateDB's operator once took six attempts to set up.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple

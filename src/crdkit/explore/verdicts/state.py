@@ -7,8 +7,6 @@ placeholders. It leaves random values as they are, for the exemption ``random-va
 The *stable key* of an object has a pattern in place of a random name, as in ``web-*`` for ``web-x7k2p``.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

@@ -5,8 +5,6 @@ observations. Whether an observation is confirmed depends on other transcripts t
 package's docstring defines these terms.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import field, replace

@@ -9,8 +9,6 @@ only raises a suspicion, so the replay of such a history does wait.
 A reference run has nothing to be compared with, and waits until the install looks complete.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -14,9 +14,7 @@ See https://cert-manager.io/docs/usage/certificate/ and https://cert-manager.io/
 
 import asyncio
 from importlib import import_module
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apiextensions.schema.compiled import CompiledSchema
 from crdkit.apimachinery.gocompat import json

@@ -1,7 +1,5 @@
 """The middleware that lets a suite install the real cert-manager as if the simulation's CRDs were not there."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError, not_found
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION as CRD

@@ -3,11 +3,7 @@
 See https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/.
 """
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError

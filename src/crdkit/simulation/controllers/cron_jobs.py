@@ -3,15 +3,11 @@
 See https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import UTC, date, datetime, timedelta, tzinfo
 from itertools import product
-from typing import Final
+from typing import Final, override
 from zoneinfo import ZoneInfo
-
-from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.controllers.events import reference

@@ -3,12 +3,8 @@
 See https://kubernetes.io/docs/concepts/workloads/controllers/daemonset/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of

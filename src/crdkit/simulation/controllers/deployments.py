@@ -1,10 +1,6 @@
 """The Deployment controller, which carries out the decisions of `Rollout` on ReplicaSets."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of

@@ -3,12 +3,8 @@
 See https://kubernetes.io/docs/tasks/run-application/configure-pdb/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import JsonObject

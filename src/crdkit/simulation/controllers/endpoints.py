@@ -3,12 +3,8 @@
 See https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import ClassVar, Final, NamedTuple
-
-from typing_extensions import override
+from typing import ClassVar, Final, NamedTuple, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.grouping import grouped

@@ -4,8 +4,6 @@ A finalizer holds each pod until it has been counted, so that a pod counts once 
 See https://kubernetes.io/docs/concepts/workloads/controllers/job/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Final

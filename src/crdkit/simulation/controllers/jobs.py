@@ -1,12 +1,8 @@
 """The Job controller, which carries out the decisions of `JobProgress`, and those that clean up after Jobs."""
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import islice
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject

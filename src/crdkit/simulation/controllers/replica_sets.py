@@ -3,13 +3,10 @@
 See https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from itertools import repeat
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import JsonObject

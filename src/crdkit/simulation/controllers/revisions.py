@@ -1,7 +1,5 @@
 """Keeps the pod templates of StatefulSets and DaemonSets in ControllerRevisions, for updates and rollbacks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import ClassVar, Final
 

@@ -3,10 +3,8 @@
 See https://kubernetes.io/docs/concepts/workloads/controllers/deployment/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
@@ -33,7 +31,7 @@ _COMPLETE: Final = "NewReplicaSetAvailable"
 _TIMED_OUT: Final = "ProgressDeadlineExceeded"
 _PAUSED: Final = "DeploymentPaused"
 
-Sizes: TypeAlias = list[tuple[JsonObject, int]]
+type Sizes = list[tuple[JsonObject, int]]
 """ReplicaSets, each with the number of replicas to give it."""
 
 

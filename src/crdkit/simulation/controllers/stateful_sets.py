@@ -3,13 +3,9 @@
 See https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import NamedTuple
-
-from typing_extensions import override
+from typing import NamedTuple, override
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.time_slice import time_sliced

@@ -3,11 +3,7 @@
 See https://kubernetes.io/docs/concepts/storage/persistent-volumes/#lifecycle-of-a-volume-and-claim.
 """
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import JsonObject

@@ -3,8 +3,6 @@
 In Kubernetes, this is the work of ``pkg/kubelet/lifecycle/predicate.go``.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple

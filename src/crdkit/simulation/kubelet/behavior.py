@@ -1,7 +1,5 @@
 """Parses the ``crdkit/simulate`` annotation, which says how a pod, Node, claim or load balancer behaves."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final

@@ -1,7 +1,5 @@
 """Finds the faults in a pod that a kubelet would meet whatever the pod's images contain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from crdkit.apimachinery.gocompat import fmt

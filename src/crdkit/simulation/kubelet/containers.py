@@ -3,10 +3,8 @@
 See https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#container-states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.core.pod.compute import is_sidecar
@@ -24,8 +22,8 @@ FIELDS: Final = {
 }
 """For each role, the beginning of the names of the fields that list such containers and their statuses."""
 
-Role: TypeAlias = Literal["init", "sidecar", "regular", "ephemeral"]
-WaitingReason: TypeAlias = tuple[str, str]
+type Role = Literal["init", "sidecar", "regular", "ephemeral"]
+type WaitingReason = tuple[str, str]
 """The reason and the message with which a container waits, for example because a Secret is missing."""
 
 

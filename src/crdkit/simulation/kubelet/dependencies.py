@@ -1,7 +1,5 @@
 """Finds the claims, ConfigMaps and Secrets that a pod needs and does not have."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import NamedTuple

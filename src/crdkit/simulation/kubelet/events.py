@@ -1,7 +1,5 @@
 """Decides which Events a kubelet reports when the state of a container changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/containers/images/#image-names.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from typing import Final, NamedTuple

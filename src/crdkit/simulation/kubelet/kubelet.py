@@ -4,16 +4,12 @@ Each pass over a pod admits it to its Node, sets up its sandbox, moves its conta
 (`lifecycle`), and reports its status (`pod_status`) and its Events (`events`).
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import field
 from ipaddress import IPv4Network
 from itertools import count
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.records import record

@@ -10,8 +10,6 @@ The steps are those of https://kubernetes.io/docs/concepts/workloads/pods/pod-li
 A `Runtime` runs and stops each container, so the steps are the same for simulated containers and for programs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, Protocol
 

@@ -1,7 +1,5 @@
 """`Machine`, which finds the behavior that a test has chosen for a pod, Node, claim or load balancer."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,11 +1,7 @@
 """The part of the kubelet that registers the first Node, and reports the status of every Node."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Network
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.features import Feature

@@ -5,8 +5,6 @@ containers. See https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle
 ``pkg/kubelet/kubelet_pods.go`` and ``pkg/kubelet/status``.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 from typing import Final, NamedTuple

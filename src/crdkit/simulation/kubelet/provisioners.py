@@ -1,11 +1,7 @@
 """The provisioners of PersistentVolumes and load balancers, which stand in for a storage system and a cloud."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Network
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of

@@ -1,12 +1,10 @@
 """A test's rules for pods: their behavior, their logs, and the handlers of exec and port-forward."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import field
 from fnmatch import fnmatchcase
-from typing import Any, Final, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
+from typing import Any, Final, NamedTuple, Protocol
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
@@ -14,8 +12,6 @@ from crdkit.apimachinery.meta.values import labels_of
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.containers import containers_of
 from crdkit.simulation.objects import name_of, namespace_of
-
-T = TypeVar("T")
 
 MAX_RULES: Final = 10_000
 MAX_BYTES: Final = 32 * 1024 * 1024
@@ -81,7 +77,7 @@ class ExecSession(NamedTuple):
     has_terminal: bool = False
 
 
-ExecHandler: TypeAlias = Callable[[ExecSession], Awaitable[int]]
+type ExecHandler = Callable[[ExecSession], Awaitable[int]]
 """Stands in for a command, and returns its exit code."""
 
 
@@ -98,7 +94,7 @@ def fixed_output(stdout: str, stderr: str, exit_code: int) -> ExecHandler:
 
 
 @record(frozen=False)
-class ContainerRule(Generic[T]):
+class ContainerRule[T]:
     """A value that applies to the containers which a matcher selects."""
 
     matcher: PodMatcher
@@ -109,7 +105,7 @@ class ContainerRule(Generic[T]):
 
 
 @record(frozen=False)
-class Rules(Generic[T]):
+class Rules[T]:
     """Values that apply to the pods which a matcher selects, in the order in which they were added."""
 
     items: list[ContainerRule[T]] = field(default_factory=list)

@@ -1,7 +1,5 @@
 """Decides the states of simulated containers, which run nothing and follow a `Behavior`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject

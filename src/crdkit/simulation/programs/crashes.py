@@ -1,7 +1,5 @@
 """Describes how programs have ended, and what they last wrote."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

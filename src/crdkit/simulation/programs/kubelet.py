@@ -5,15 +5,11 @@ images, so ``--exec`` names a local program to run in place of one. `PodKubelet`
 and stops. This subclass carries that out in the pod's sandbox, and leaves the other containers simulated.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import takewhile
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Finds what a pod asks of its kubelet and its programs do not get, so that each omission is reported."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

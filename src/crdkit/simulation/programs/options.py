@@ -1,7 +1,5 @@
 """Looks up the programs and the addresses in the values of ``--exec`` and ``--exec-allow``."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

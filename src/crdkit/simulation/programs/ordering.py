@@ -1,7 +1,5 @@
 """Finds the built-in objects in some manifests that must wait until a program's admission webhook works."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from typing import Final

@@ -1,7 +1,5 @@
 """`RunningPrograms`, which assembles the parts that run programs in a simulated cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterator
 from typing import Final

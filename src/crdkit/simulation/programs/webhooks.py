@@ -1,7 +1,5 @@
 """Leads the API server's webhook calls to the programs behind their Services."""
 
-from __future__ import annotations
-
 from crdkit.apiserver.webhooks.client_config import Service
 from crdkit.simulation.objects import SERVICE
 from crdkit.simulation.programs.kubelet import ProgramKubelet

@@ -1,11 +1,8 @@
 """The scheduler, which binds each pod to the least crowded Node that passes the filters."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import labels_of

@@ -1,7 +1,5 @@
 """Defines `Channel`, one of the byte streams that share an upgraded connection."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final

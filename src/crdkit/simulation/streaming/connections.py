@@ -1,11 +1,9 @@
 """Runs exec and port-forward connections, over WebSocket or SPDY, once their requests have been checked."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextlib import closing, suppress
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import bad_request
@@ -26,9 +24,9 @@ _EXEC_CHANNELS: Final = ("stdin", "stdout", "stderr", "error")
 _CLOSE_SECONDS: Final = 2
 """How long a client may take to close the connection after the command has ended."""
 
-Command: TypeAlias = Callable[[Mapping[str, Channel]], Awaitable[JsonObject]]
+type Command = Callable[[Mapping[str, Channel]], Awaitable[JsonObject]]
 """Runs a command on the channels stdin, stdout and stderr, as far as they are requested, and returns its Status."""
-Connect: TypeAlias = Callable[[str], Awaitable[tuple[asyncio.StreamReader, asyncio.StreamWriter]]]
+type Connect = Callable[[str], Awaitable[tuple[asyncio.StreamReader, asyncio.StreamWriter]]]
 """Connects to a port of a pod. Raises `LookupError` or `OSError`."""
 
 

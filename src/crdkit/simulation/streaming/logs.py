@@ -1,7 +1,5 @@
 """Serves the log of a container: the lines that a test has supplied, or the output of its program."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import suppress

@@ -1,8 +1,8 @@
 """The middleware that serves the log, exec, portforward and proxy subresources of pods."""
 
+# ruff: noqa: PLC0415 (the WebSocket and HTTP libraries are imported on first use)
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (the WebSocket and HTTP libraries are imported on first use)
 import asyncio
 from collections.abc import Mapping
 from dataclasses import replace

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/tasks/access-application-cluster/access-cluster-services/.
 """
 
-from __future__ import annotations
-
 import random
 import string
 from contextlib import suppress

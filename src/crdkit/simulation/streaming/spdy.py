@@ -4,8 +4,6 @@ kubectl runs port-forward over SPDY even inside a WebSocket, and many Go program
 See https://www.chromium.org/spdy/spdy-protocol/spdy-protocol-draft3-1/.
 """
 
-from __future__ import annotations
-
 import struct
 import zlib
 from collections.abc import AsyncIterator

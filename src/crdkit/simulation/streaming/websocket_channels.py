@@ -1,7 +1,5 @@
 """The channel subprotocols of WebSocket, in which each message begins with the number of a channel (KEP-4006)."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 from collections.abc import Sequence

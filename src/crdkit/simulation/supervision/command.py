@@ -1,7 +1,5 @@
 """`Command`, a child process that is stopped with all its descendants, however crdkit ends."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -3,8 +3,6 @@
 A helper runs without site-packages, so its modules import only the standard library and each other.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

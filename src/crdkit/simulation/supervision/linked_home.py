@@ -8,8 +8,6 @@ Programs record paths below ``HOME``, as in a virtual environment. So the same f
 and each is a link to the user's home while it is not in use.
 """
 
-from __future__ import annotations
-
 import fcntl
 import filecmp
 import itertools

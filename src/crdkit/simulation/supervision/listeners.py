@@ -1,7 +1,5 @@
 """Finds the addresses on which a network namespace accepts TCP connections, without connecting. See proc_net(5)."""
 
-from __future__ import annotations
-
 import socket
 import sys
 from contextlib import suppress

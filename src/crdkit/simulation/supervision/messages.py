@@ -1,7 +1,5 @@
 """The messages between crdkit and its container runtime: JSON objects with open files, on Linux's packet sockets."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import socket

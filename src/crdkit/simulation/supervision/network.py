@@ -1,7 +1,5 @@
 """`Network`, a network in which crdkit can open connections, and relay connections to somewhere else."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os
@@ -11,12 +9,12 @@ import struct
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from functools import partial
 from ipaddress import IPv4Network
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
-Streams: TypeAlias = tuple[asyncio.StreamReader, asyncio.StreamWriter]
-Dial: TypeAlias = Callable[[], Awaitable[Streams]]
+type Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+type Dial = Callable[[], Awaitable[Streams]]
 """Opens a connection. Raises `OSError` or `LookupError`."""
-Serve: TypeAlias = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Coroutine[Any, Any, None]]
+type Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Coroutine[Any, Any, None]]
 
 LOOPBACK: Final = "127.0.0.1"
 MAX_CONNECTIONS: Final = 4096
@@ -111,7 +109,7 @@ def describe_error(error: Exception) -> str:
 async def _relay(dial: Dial, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     try:
         other_reader, other_writer = await dial()
-    except (OSError, LookupError):
+    except OSError, LookupError:
         _reset(writer)  # It is too late to refuse the connection.
         return
     with contextlib.closing(other_writer):
@@ -119,7 +117,7 @@ async def _relay(dial: Dial, reader: asyncio.StreamReader, writer: asyncio.Strea
             async with asyncio.TaskGroup() as directions:
                 directions.create_task(_copy(reader, other_writer))
                 directions.create_task(_copy(other_reader, writer))
-        except* (OSError, RuntimeError):  # uvloop raises RuntimeError for a write to a closed connection.
+        except* OSError, RuntimeError:  # uvloop raises RuntimeError for a write to a closed connection.
             pass  # Closing both connections passes the failure on.
 
 

@@ -3,8 +3,6 @@
 crdkit sets up a container while other containers write to the same volumes. See CVE-2021-30465.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

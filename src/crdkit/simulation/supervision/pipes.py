@@ -1,7 +1,5 @@
 """Reads and writes file descriptors on the event loop. uvloop's own pipe transports would close them twice."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

@@ -5,8 +5,6 @@ the end of the pipe means that crdkit has died. On Linux, the reaper adopts orph
 It also hides the user's clusters, because it outlives the program and can restore the home directory in any case.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

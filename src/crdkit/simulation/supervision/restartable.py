@@ -1,7 +1,5 @@
 """Programs that a caller can kill, restart and observe, as a kubelet would."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import tempfile
@@ -12,18 +10,17 @@ from collections.abc import Coroutine, Sequence
 from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, override
 
 import psutil
-from typing_extensions import override
 
-from crdkit.simulation.supervision import usage
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.network import LOOPBACK, assign_addresses
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.simulation.supervision.runtime import Runtime
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
+from crdkit.simulation.supervision.usage import Usage, measure
 from crdkit.simulation.supervision.user_clusters import python_site_variables
 
 _MAX_OUTPUT_BYTES: Final = 1024 * 1024
@@ -77,9 +74,9 @@ class Restartable(ABC):
                 processes += psutil.Process(pid).children(recursive=True)
         kill_processes(processes)
 
-    def usage(self) -> usage.Usage:
+    def usage(self) -> Usage:
         """Return the CPU seconds that the processes have used, and whether one has or waits for a CPU."""
-        return usage.measure(self.process_ids())
+        return measure(self.process_ids())
 
 
 class RestartableCommand(Restartable):

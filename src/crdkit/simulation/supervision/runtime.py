@@ -4,8 +4,6 @@ A socket belongs to the network in which it was created. So the helper stays ins
 This module can be imported on any system. Only the helper imports the package ``linux``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json
@@ -16,9 +14,7 @@ import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, Final, Self
-
-from typing_extensions import override
+from typing import Any, Final, Self, override
 
 from crdkit.simulation.supervision import messages, pipes
 from crdkit.simulation.supervision.isolation import helper_command

@@ -1,7 +1,5 @@
 """The descriptions of containers and mounts that crdkit passes to its helper processes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

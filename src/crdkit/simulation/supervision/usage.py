@@ -1,7 +1,5 @@
 """Measures whether programs are doing any work."""
 
-from __future__ import annotations
-
 import threading
 from collections import defaultdict
 from collections.abc import Iterable

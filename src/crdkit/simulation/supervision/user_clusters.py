@@ -5,8 +5,6 @@ in. `Cover` changes the variables, and mounts something else over the files. Whe
 another ``HOME``. Helper processes import this module, so it needs only the standard library.
 """
 
-from __future__ import annotations
-
 # ruff: noqa: PLC0415 (each system has other means, and most runs need only one)
 import io
 import json

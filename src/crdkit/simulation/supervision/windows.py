@@ -3,8 +3,6 @@
 See https://learn.microsoft.com/en-us/windows/win32/procthread/job-objects.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import shutil

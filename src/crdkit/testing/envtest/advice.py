@@ -1,7 +1,5 @@
 """Words the message for a test command that never started crdkit."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping

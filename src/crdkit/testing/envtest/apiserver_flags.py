@@ -1,7 +1,5 @@
 """Translates kube-apiserver's flags into options of ``crdkit serve``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Writes the fake ``kube-apiserver``, ``etcd`` and ``kubectl`` programs that ``KUBEBUILDER_ASSETS`` points to."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import platform

@@ -4,8 +4,6 @@ The health response includes the data directory that envtest chose for etcd, and
 Objects therefore survive a restart of the API server, and envtest deletes them when it cleans up after etcd.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 import sys
@@ -13,10 +11,8 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 from socketserver import StreamRequestHandler, ThreadingTCPServer
-from typing import Final
+from typing import Final, override
 from urllib.parse import urlsplit
-
-from typing_extensions import override
 
 from crdkit.testing.envtest import go_flags
 from crdkit.testing.envtest.stand_in import POLL_SECONDS, StandIn

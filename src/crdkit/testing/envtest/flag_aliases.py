@@ -3,8 +3,6 @@
 Each function raises `ValueError`, with kube-apiserver's message where it has one, if the real server would not start.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path
@@ -43,7 +41,7 @@ def authorization_config(flags: Flags) -> Flags:
         modes = [str(authorizer["type"]) for authorizer in yaml.read(Path(path).read_bytes()).value["authorizers"]]
     except (OSError, yaml.YamlError) as error:
         raise ValueError(f"--authorization-config: {error}") from error
-    except (KeyError, TypeError):
+    except KeyError, TypeError:
         modes = []
     if not modes:
         raise ValueError(f"--authorization-config: {path} needs a list of authorizers, each with a type")

@@ -1,7 +1,5 @@
 """Parses the command line of a Go program without knowing which flags it defines."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """The variables for tests that an IDE starts, which crdkit cannot wrap."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import re

@@ -1,7 +1,5 @@
 """A fake ``kubectl`` for machines that lack one, with which fabric8's Java tests can see that the server is ready."""
 
-from __future__ import annotations
-
 import ssl
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Joins the traces that the servers of one suite have written, and reports on them."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Finds the module that a test command belongs to, and the language that it is written in."""
 
-from __future__ import annotations
-
 import argparse
 import os
 from collections.abc import Iterable, Sequence

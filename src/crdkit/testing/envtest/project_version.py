@@ -4,8 +4,6 @@ The Makefile and go.mod are only read, and nothing in them is run or expanded. W
 version ``make test`` would use, the result says so.
 """
 
-from __future__ import annotations
-
 import glob
 import os
 import re

@@ -1,7 +1,5 @@
 """Runs the command of ``crdkit envtest -- COMMAND`` with crdkit standing in for kube-apiserver and etcd."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

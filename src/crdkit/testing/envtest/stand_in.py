@@ -3,8 +3,6 @@
 envtest discards the output of its servers, and leaves them running if the test process crashes or is interrupted.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import field
 from functools import partial
-from typing import TYPE_CHECKING, Final, NoReturn, TypeAlias
+from typing import TYPE_CHECKING, Final, NoReturn
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError, failure
@@ -24,8 +24,8 @@ from crdkit.testing.installation.steps import AfterPrograms, Apply, Delete, Fail
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
 
-Send: TypeAlias = Callable[[Sequence[Document]], Awaitable[list[JsonObject]]]
-WaitForOperator: TypeAlias = Callable[[Callable[[], bool]], Awaitable[None]]
+type Send = Callable[[Sequence[Document]], Awaitable[list[JsonObject]]]
+type WaitForOperator = Callable[[Callable[[], bool]], Awaitable[None]]
 
 _HOOK_ADVICE: Final = (
     "Add what the hook lacks as a manifest, such as a Secret, a StorageClass or a labelled Node, and name that path "

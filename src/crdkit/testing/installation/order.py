@@ -4,8 +4,6 @@ Paths are installed in the order in which they are named, and a chart as a whole
 the objects into parts. Only CRDs and Namespaces move to an earlier part, so that they can be named last.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 

@@ -8,7 +8,7 @@ they admit are sent.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -57,7 +57,7 @@ class Fail(NamedTuple):
     message: str
 
 
-Step: TypeAlias = Apply | AfterPrograms | WaitForHook | Delete | Fail
+type Step = Apply | AfterPrograms | WaitForHook | Delete | Fail
 
 
 def to_steps(

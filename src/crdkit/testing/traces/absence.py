@@ -1,7 +1,5 @@
 """Says what a trace shows about an object that a client did not find: its deletion, or the objects that resemble it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from difflib import SequenceMatcher
 from typing import Final, NamedTuple

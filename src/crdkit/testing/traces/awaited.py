@@ -4,8 +4,6 @@ The last state of the object is not shown, since a test framework prints that. W
 object when, which writes were rejected or changed nothing, and whether a watch has received them.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Finds what the controllers and the simulation did that a test may not expect, and what they did not do."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import partial

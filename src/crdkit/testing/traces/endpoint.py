@@ -7,9 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Iterable
 from datetime import datetime
-from typing import TYPE_CHECKING, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Final, override
 
 from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Finds the Events in which clients have reported a problem, such as an exception in an operator that keeps running."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

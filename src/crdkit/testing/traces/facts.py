@@ -1,7 +1,5 @@
 """`Finding` and `Fact`, of which a summary is made, and the words that they share."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable, Hashable, Iterable, Sequence

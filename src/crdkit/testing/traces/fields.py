@@ -1,7 +1,5 @@
 """Puts the fields that a write has changed into few words, as in ``spec.replicas: 1 -> 3``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import islice
 from typing import Final, NamedTuple

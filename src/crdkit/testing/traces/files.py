@@ -1,7 +1,5 @@
 """Saves a trace and the logs of programs, where only their owner can read them."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import hashlib

@@ -1,7 +1,5 @@
 """`Index`, which looks up the lines of a section by object and by time, and knows what the section may lack."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -25,9 +25,9 @@ from crdkit.testing.traces.scope import Scope, readable_entry
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
 
-Pieces: TypeAlias = Sequence[tuple[float, bytes]]
+type Pieces = Sequence[tuple[float, bytes]]
 """The output of a program, in pieces that each follow their time in Unix seconds."""
-_Stored: TypeAlias = Sequence[tuple[ResourceInfo, Sequence[Entry]]]
+type _Stored = Sequence[tuple[ResourceInfo, Sequence[Entry]]]
 
 _MAX_LOG_LINES: Final = 5000
 _MAX_TEXT_LENGTH: Final = 1000

@@ -1,13 +1,11 @@
 """Reads a trace file, and sorts its lines into sections."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import BinaryIO, Final, TypeVar
+from typing import BinaryIO, Final
 
 import msgspec
 
@@ -30,8 +28,6 @@ from crdkit.apiserver.trace.lines import (
     Wait,
     decode,
 )
-
-T = TypeVar("T")
 
 MAX_FILE_BYTES: Final = 512 * 1024 * 1024
 """Twice the size from which a trace takes no more sections. All of a trace is kept in memory."""
@@ -62,7 +58,7 @@ class Section(Start):
         """The words for the moment `end`. Nothing is known about the real end of a section that is cut off."""
         return "the end" if self.is_complete else "the last recorded moment"
 
-    def of_type(self, line_type: type[T]) -> list[T]:
+    def of_type[T](self, line_type: type[T]) -> list[T]:
         """Return the requests, the changes or the notes."""
         return [line for line in self.lines if isinstance(line, line_type)]
 

@@ -5,8 +5,6 @@ Such rejections would bury the one that explains a failed test. So each is marke
 success has superseded it, and `summary` decides which to show.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections.abc import Collection, Hashable, Iterator, Sequence

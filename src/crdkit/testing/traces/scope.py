@@ -1,7 +1,5 @@
 """Selects the entries of one test from the trace of a server that other tests use too."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Finds the objects that waited for a finalizer at the end, and the workloads with a pod that was not ready."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from functools import partial

@@ -4,8 +4,6 @@ The other modules report everything that they find. Only this one decides the or
 it counts what it leaves out. It never concludes that something is over, stuck or the cause.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple

@@ -7,13 +7,11 @@ A client that watches a collection is a *controller*, and does not wait. But und
 the operator. So the writes of a controller end a poll only if they edit its object, or are in step with its reads.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from itertools import accumulate, pairwise
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apiserver.trace.entries import Origin
@@ -21,8 +19,6 @@ from crdkit.apiserver.trace.lines import ChangeLine, Delivery, Line, Request, Wa
 from crdkit.testing.traces.facts import SERVICE_ACCOUNT
 from crdkit.testing.traces.index import TIME, WRITE_VERBS, Index
 from crdkit.testing.traces.reading import Section
-
-L = TypeVar("L", bound=Line)
 
 _MIN_READS: Final = 3
 _MIN_SECONDS: Final = 0.8
@@ -229,7 +225,7 @@ def _is_for(write: Line, read: Request) -> bool:
     return is_in_scope and write.object_id[:2] == read.object_id[:2]
 
 
-def _between(lines: Sequence[L], start: float, end: float) -> Sequence[L]:
+def _between[L: Line](lines: Sequence[L], start: float, end: float) -> Sequence[L]:
     return lines[bisect_right(lines, start, key=TIME) : bisect_right(lines, end, key=TIME)]
 
 

@@ -1,7 +1,5 @@
 """Finds the parts of writes that had no effect, and the objects that were written again and again."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial, reduce

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from tests.support.apiextensions.checks import field, schema_errors
 
 

@@ -1,7 +1,5 @@
 """Valid and invalid values for each string format."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema.formats.recognized import string_format

@@ -1,7 +1,5 @@
 """The cache of compiled rules."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Rules that passed are not run again on the same input of the same object. That must not change any result."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

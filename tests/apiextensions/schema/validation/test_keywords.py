@@ -1,7 +1,5 @@
 """The errors for each OpenAPI keyword."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Validation ratcheting on update."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema.compiled import CompiledSchema

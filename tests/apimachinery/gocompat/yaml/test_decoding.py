@@ -1,7 +1,5 @@
 """YAML decoding."""
 
-from __future__ import annotations
-
 import json as stdlib
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """YAML on which libyaml and Go differ. Each expected value and message is that of sigs.k8s.io/yaml 1.6.0."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

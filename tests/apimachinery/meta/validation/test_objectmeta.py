@@ -1,7 +1,5 @@
 """ObjectMeta validation."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

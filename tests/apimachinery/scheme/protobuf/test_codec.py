@@ -1,7 +1,5 @@
 """The protobuf encoding of built-in kinds."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 

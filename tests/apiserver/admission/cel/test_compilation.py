@@ -1,7 +1,5 @@
 """The cache of compiled admission expressions."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import weakref

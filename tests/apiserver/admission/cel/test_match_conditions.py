@@ -1,7 +1,5 @@
 """The matchConditions of webhooks."""
 
-from __future__ import annotations
-
 from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import allow, deny
 

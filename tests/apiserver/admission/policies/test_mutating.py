@@ -1,7 +1,5 @@
 """MutatingAdmissionPolicy: apply configurations, JSON patches and their errors."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """ValidatingAdmissionPolicy: variables, parameters, messages and validation actions."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

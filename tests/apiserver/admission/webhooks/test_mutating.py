@@ -1,7 +1,5 @@
 """Patches from mutating webhooks, and reinvocation."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

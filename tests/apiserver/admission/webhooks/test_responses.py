@@ -1,7 +1,5 @@
 """Webhook denials and failed calls."""
 
-from __future__ import annotations
-
 import base64
 import json
 from typing import Any

@@ -1,7 +1,5 @@
 """The AdmissionReview that a webhook receives."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.apiserver.admission import AdmissionApi

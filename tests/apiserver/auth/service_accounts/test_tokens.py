@@ -1,7 +1,5 @@
 """Issuing and validating ServiceAccount tokens."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The garbage collector, tested through the API."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator

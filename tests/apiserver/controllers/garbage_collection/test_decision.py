@@ -1,7 +1,5 @@
 """The garbage collector's decision for each combination of owner states."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

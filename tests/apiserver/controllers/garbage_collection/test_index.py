@@ -1,7 +1,5 @@
 """The dependency index: which keys each write enqueues, and that deleted objects leave nothing behind."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

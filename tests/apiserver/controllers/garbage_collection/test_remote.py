@@ -1,7 +1,5 @@
 """The garbage collector and an extension API server that fails, hangs, loses events or sends too much."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import time

@@ -1,7 +1,5 @@
 """Field sets, checked against Python sets of paths."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

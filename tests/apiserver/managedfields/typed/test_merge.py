@@ -1,7 +1,5 @@
 """Merging and removing fields."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Field sets recorded under an earlier schema."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Validation against a merge schema."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Empty values that server-side apply stores although reading drops them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

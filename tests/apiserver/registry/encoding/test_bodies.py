@@ -1,7 +1,5 @@
 """Parsing of request bodies."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_36

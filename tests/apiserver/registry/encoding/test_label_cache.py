@@ -1,7 +1,5 @@
 """Reading the labels of stored objects."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.gocompat import json

@@ -1,7 +1,5 @@
 """Random writes give the same responses whether stored bytes are reused or decoded again."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import AsyncIterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Creating custom resources."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

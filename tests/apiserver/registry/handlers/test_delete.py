@@ -1,7 +1,5 @@
 """Deleting objects, collections and CRDs."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Lists: selectors, pagination, resource versions, tables and the list cache."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """Updating and patching custom resources."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

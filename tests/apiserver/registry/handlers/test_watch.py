@@ -1,7 +1,5 @@
 """Watches: ordering, selectors, bookmarks and CRD changes."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Eviction of deleted objects from the read caches."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.registry.responses import cache_sweeper
 from scripts.support.waiting import eventually

@@ -1,7 +1,5 @@
 """Tables and PartialObjectMetadata, for which stored objects are parsed only in part."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

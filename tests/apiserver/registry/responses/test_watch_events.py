@@ -1,7 +1,5 @@
 """Sharing of encoded watch events."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.scheme.kinds import EVENT
 from crdkit.apiserver.registry.request import Query, Request, ResponseFormat
 from crdkit.apiserver.registry.responses.watch_events import EventCache, EventEncoder

@@ -1,7 +1,5 @@
 """Ages in tables."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiserver.registry.tables.durations import human_duration

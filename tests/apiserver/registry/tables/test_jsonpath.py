@@ -1,7 +1,5 @@
 """The JSONPath dialect of printer columns."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Writes to objects whose namespace has been removed."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_34, V1_36, V1_37

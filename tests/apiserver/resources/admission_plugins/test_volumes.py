@@ -1,7 +1,5 @@
 """The admission plugins for PersistentVolumeClaims."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.apiserver.registry import MERGE, Api

@@ -1,7 +1,5 @@
 """Webhook configurations and admission policies."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

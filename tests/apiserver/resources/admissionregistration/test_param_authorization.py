@@ -1,7 +1,5 @@
 """Authors of policies and bindings must be able to read their parameters."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

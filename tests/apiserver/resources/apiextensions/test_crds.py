@@ -1,7 +1,5 @@
 """CRDs as API objects: establishment, name conflicts, status and patches."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

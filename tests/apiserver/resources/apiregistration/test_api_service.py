@@ -1,7 +1,5 @@
 """APIServices."""
 
-from __future__ import annotations
-
 from tests.support.apiserver.registry import Api
 
 

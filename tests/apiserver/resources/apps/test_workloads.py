@@ -1,7 +1,5 @@
 """Deployments, ReplicaSets, DaemonSets and StatefulSets."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """HorizontalPodAutoscalers in both versions."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_36, V1_37, KubeVersion

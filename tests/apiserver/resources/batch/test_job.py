@@ -1,7 +1,5 @@
 """Jobs: generated labels, updates, status and deletion."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

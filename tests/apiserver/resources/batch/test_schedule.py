@@ -1,7 +1,5 @@
 """The schedules and time zones of CronJobs."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.paths import ROOT

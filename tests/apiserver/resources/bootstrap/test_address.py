@@ -1,7 +1,5 @@
 """The endpoints of the Service default/kubernetes."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiserver.resources.bootstrap.address import publish_address

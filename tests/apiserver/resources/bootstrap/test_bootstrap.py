@@ -1,7 +1,5 @@
 """The objects that every cluster starts with."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

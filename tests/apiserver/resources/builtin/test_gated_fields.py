@@ -1,7 +1,5 @@
 """Every field that the type tables mark with a feature gate is dropped exactly if the gate is off."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.values import deep_copy

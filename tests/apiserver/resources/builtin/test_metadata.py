@@ -1,7 +1,5 @@
 """Metadata validation of built-in kinds."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import pytest

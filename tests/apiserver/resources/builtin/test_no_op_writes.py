@@ -1,7 +1,5 @@
 """Writes that differ from the stored object only in values that are not stored, as kube-apiserver 1.34 treats them."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta import time

@@ -1,7 +1,5 @@
 """The extension points for built-in kinds, exercised with the default strategy and with a small custom one."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 
 import pytest

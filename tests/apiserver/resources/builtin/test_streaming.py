@@ -1,7 +1,5 @@
 """The subresources that connect to a container."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.apiserver.registry import Api

@@ -1,7 +1,5 @@
 """The API verbs on built-in kinds."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

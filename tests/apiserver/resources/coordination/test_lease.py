@@ -1,7 +1,5 @@
 """Leases."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """ComponentStatuses."""
 
-from __future__ import annotations
-
 from tests.support.apiserver.registry import Api
 
 

@@ -1,7 +1,5 @@
 """ConfigMaps and Secrets."""
 
-from __future__ import annotations
-
 import base64
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Warnings for TLS Secrets whose certificate and key are unusable."""
 
-from __future__ import annotations
-
 import base64
 import datetime as dt
 from typing import Final

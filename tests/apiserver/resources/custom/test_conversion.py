@@ -1,7 +1,5 @@
 """Reading and writing custom resources through a conversion webhook."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from typing import Any

@@ -1,7 +1,5 @@
 """CEL validation rules in the write pipeline."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from typing import Any

@@ -1,7 +1,5 @@
 """The /scale subresource of custom resources."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Stored objects are pruned, defaulted and validated by the current schema."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path

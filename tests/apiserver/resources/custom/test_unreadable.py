@@ -1,7 +1,5 @@
 """Objects that cannot be converted: what the recorded cases of ``versions/unreadable`` cannot show."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Custom resources with several versions and no conversion webhook."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Validation of EndpointSlices."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.apiserver.objects import Objects

@@ -1,7 +1,5 @@
 """Events in the events.k8s.io and core groups."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The flow control kinds."""
 
-from __future__ import annotations
-
 from tests.support.apiserver.resources import decoded
 
 

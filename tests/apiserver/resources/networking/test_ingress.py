@@ -1,7 +1,5 @@
 """Validation of Ingresses and IngressClasses."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Validation of NetworkPolicies."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

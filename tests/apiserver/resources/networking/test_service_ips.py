@@ -1,7 +1,5 @@
 """ServiceCIDRs and IPAddresses."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.apiserver.registry import Api

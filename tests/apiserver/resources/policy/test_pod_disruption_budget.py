@@ -1,7 +1,5 @@
 """PodDisruptionBudgets."""
 
-from __future__ import annotations
-
 from tests.support.apiserver.registry import Api
 from tests.support.apiserver.resources import create_errors
 from tests.support.apiserver.workloads import ObjectClient

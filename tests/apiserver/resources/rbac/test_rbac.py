@@ -1,7 +1,5 @@
 """Defaults and validation of roles and bindings."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The dynamic resource allocation kinds."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.version import V1_34, V1_35
 from tests.support.apiserver.resources import resource_of, update_errors
 

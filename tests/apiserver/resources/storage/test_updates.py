@@ -1,7 +1,5 @@
 """The immutable fields of the storage.k8s.io kinds."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.version import V1_34, V1_36
 from tests.support.apiserver.resources import update_errors
 

@@ -1,7 +1,5 @@
 """The driver contract, run against etcd."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator
 

@@ -1,7 +1,5 @@
 """The etcd driver with several servers, and when etcd is killed, frozen or compacted."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import AsyncIterator, Iterator

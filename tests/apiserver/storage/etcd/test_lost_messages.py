@@ -1,7 +1,5 @@
 """The etcd driver when the network loses a request or a response, or a member goes silent."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Coroutine
 from dataclasses import dataclass, replace

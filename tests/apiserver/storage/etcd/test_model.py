@@ -1,7 +1,5 @@
 """The model-based test, run against etcd."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, settings
 

@@ -1,7 +1,5 @@
 """etcd with TLS and with authentication."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

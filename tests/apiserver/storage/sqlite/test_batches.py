@@ -1,7 +1,5 @@
 """Conflict detection and rollback within a SQLite batch."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

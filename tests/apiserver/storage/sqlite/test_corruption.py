@@ -1,7 +1,5 @@
 """Detection and repair of corrupt values in a SQLite store."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 

@@ -1,7 +1,5 @@
 """Durability: acknowledged writes survive a killed process and a log truncated at its last flush."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import signal

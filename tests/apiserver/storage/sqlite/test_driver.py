@@ -1,7 +1,5 @@
 """SQLite-specific behaviour: restarts, files, maintenance and errors."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

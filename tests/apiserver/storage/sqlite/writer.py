@@ -4,8 +4,6 @@ Each line has the key, its revision and the current size of the write-ahead log.
 acknowledgements, the process kills itself after that many.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import os

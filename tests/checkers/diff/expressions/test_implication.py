@@ -1,7 +1,5 @@
 """The proofs that a schema and its old CEL rules guarantee a new rule."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema.structural import build

@@ -1,7 +1,5 @@
 """Checks the proofs of compatibility against RE2 and the CEL interpreter, on all small values."""
 
-from __future__ import annotations
-
 import random
 from itertools import islice, product
 

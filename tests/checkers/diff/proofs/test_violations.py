@@ -1,7 +1,5 @@
 """Changes to CEL rules that are decided only by following the rules' conditions."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.checkers.schema_changes import STATUS, schema_verdict, verdict

@@ -1,7 +1,5 @@
 """The predictions for chart upgrades. tests/differential/test_chart_upgrades.py runs the same table with Helm."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

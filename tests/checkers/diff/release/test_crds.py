@@ -1,7 +1,5 @@
 """The verdict for each kind of CRD change. Every example is checked against both CRDs."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.paths import format_path

@@ -1,7 +1,5 @@
 """Old CRDs that a cluster can hold although it would no longer create them."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The changes that concern a release as a whole: added versions, storage and server-side apply."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.paths import format_path

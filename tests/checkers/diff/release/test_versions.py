@@ -1,7 +1,5 @@
 """The changes reported for a CRD's names, versions, conversion and subresources."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.checkers.version_changes import SCALE, SELECTOR, STATUS, changes, described, webhook

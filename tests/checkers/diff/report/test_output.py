@@ -1,7 +1,5 @@
 """How changes are filtered, located and printed."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Which changes to bounds, patterns, formats, enums and junctors count as safe before any example is tried."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema.structural import build

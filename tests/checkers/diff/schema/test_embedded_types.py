@@ -1,7 +1,5 @@
 """The recognition of changes that only follow a built-in type."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.checkers.version_changes import changes

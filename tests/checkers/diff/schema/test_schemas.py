@@ -1,7 +1,5 @@
 """The differences between two schemas, with the verdicts that stand if no example proves them breaking."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiextensions.schema.structural import build

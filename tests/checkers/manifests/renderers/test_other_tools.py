@@ -1,7 +1,5 @@
 """The files and objects of tools that are not run."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.checkers.charts import helm_release

@@ -1,7 +1,5 @@
 """Reading files that need no rendering."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

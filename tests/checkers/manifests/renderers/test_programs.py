@@ -1,7 +1,5 @@
 """Running the programs that render manifests."""
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Finding the builds of a tree, which runs no program."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Turning builds into results, with builds that need no program."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

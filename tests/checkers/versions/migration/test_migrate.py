@@ -1,7 +1,5 @@
 """`crdkit versions migrate-storage` against a running server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path

@@ -3,8 +3,6 @@
 Set CRDKIT_REFERENCE_KUBECONFIG to run the same steps on a disposable kube-apiserver.
 """
 
-from __future__ import annotations
-
 import os
 from contextlib import closing
 from pathlib import Path

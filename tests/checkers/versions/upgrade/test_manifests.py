@@ -1,7 +1,5 @@
 """Upgrading v1beta1 manifests."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One attempt of a probe or hook."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Sequence
 from typing import Any

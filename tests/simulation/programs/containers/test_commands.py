@@ -1,7 +1,5 @@
 """Commands that clients run in the container of a program."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The states of a container, as the runs of its program start and end."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any, cast
 

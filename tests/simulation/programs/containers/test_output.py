@@ -1,7 +1,5 @@
 """The limits on the output that is kept."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.simulation.programs.containers.output import TAIL_BYTES, FinishedOutputs, Output

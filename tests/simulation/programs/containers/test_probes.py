@@ -1,7 +1,5 @@
 """How the attempts of a probe add up to its results."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

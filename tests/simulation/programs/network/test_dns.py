@@ -1,7 +1,5 @@
 """The cluster's DNS records and responses, and the files that lead a program to them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import dns.flags

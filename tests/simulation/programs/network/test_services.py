@@ -1,7 +1,5 @@
 """Connections to and from programs."""
 
-from __future__ import annotations
-
 import json
 import socket
 

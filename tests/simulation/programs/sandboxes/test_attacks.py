@@ -1,7 +1,5 @@
 """Attacks on the machine from a pod. They run on a private machine, so they do no harm even if they work."""
 
-from __future__ import annotations
-
 import ctypes
 import json
 import os

@@ -1,7 +1,5 @@
 """The few rules for where a container may mount a volume, and what follows from its mounts."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

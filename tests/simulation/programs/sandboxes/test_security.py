@@ -1,7 +1,5 @@
 """A program gets the user, groups and capabilities of its security context, and cannot change the kernel's settings."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import tempfile

@@ -1,7 +1,5 @@
 """The environment of a program."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.simulation.programs.sandboxes.variables import expand, service_variables, with_machine_variables

@@ -1,7 +1,5 @@
 """The volumes of a pod that runs programs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

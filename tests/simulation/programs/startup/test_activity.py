@@ -1,7 +1,5 @@
 """Which requests of a program count as its start-up work."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apiserver.endpoints import request_info

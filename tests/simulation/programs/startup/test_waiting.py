@@ -1,7 +1,5 @@
 """A test starts when its programs are ready, and fails early, with a cause and a remedy, if they cannot be."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Validation of CRDs, with kube-apiserver's errors in its order. Each module covers one part of a CRD."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import chain
 

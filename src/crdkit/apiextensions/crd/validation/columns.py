@@ -1,7 +1,5 @@
 """Validation of ``additionalPrinterColumns``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Rendering of ``spec.versions`` as kube-apiserver's internal Go structs, for errors that print the whole list."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.schema.go_structs import BOOL, INT, SCHEMA, STRING, pointer_to, slice_of, struct

@@ -3,8 +3,6 @@
 Error paths refer to this form. A CRD with one version, for example, reports ``spec.validation.openAPIV3Schema``.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.crd.decoding import normalize

@@ -1,7 +1,5 @@
 """Validation of a CRD's name, group, scope and resource names."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Options for CRD validation. An update is exempt from some requirements that the stored CRD did not meet."""
 
-from __future__ import annotations
-
 from crdkit.apiextensions.crd.ca_bundle import has_valid_ca_bundle
 from crdkit.apiextensions.crd.decoding import normalize
 from crdkit.apiextensions.crd.non_structural import is_structural

@@ -1,7 +1,5 @@
 """Validation of the scale subresource."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from crdkit.apimachinery.gocompat import fmt

@@ -1,7 +1,5 @@
 """Validation of ``selectableFields`` (KEP-4358)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

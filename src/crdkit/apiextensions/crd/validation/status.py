@@ -1,7 +1,5 @@
 """Validation of a CRD's status."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from crdkit.apiextensions.crd.validation.names import check_names

@@ -1,7 +1,5 @@
 """Validation of ``spec.versions``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from crdkit.apiextensions.crd.schemas import version_schema

@@ -1,7 +1,5 @@
 """Validation of the schema in a CRD. `check_schema` is the entry point; each module covers one subject."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from crdkit.apiextensions.schema.checks.defaults import check_defaults

@@ -1,7 +1,5 @@
 """Checks that a field mentioned in a schema's top-level allOf, anyOf, oneOf or not is also declared outside them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from crdkit.apiextensions.schema.structural import Structural

@@ -1,7 +1,5 @@
 """Validation of the defaults in a schema against that schema."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 from typing import Final

@@ -3,8 +3,6 @@
 Those versions accept the two keywords even where most others are forbidden, such as in the schema of ``metadata``.
 """
 
-from __future__ import annotations
-
 import dataclasses
 
 from crdkit.apiextensions.schema.structural import Structural

@@ -3,8 +3,6 @@
 They may restrict values, as ``minimum`` does, but may not use keywords such as ``type`` or ``default``.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Rejects the keywords and keyword values that Kubernetes does not allow in the schema of a CRD, such as ``$ref``."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 from typing import Final

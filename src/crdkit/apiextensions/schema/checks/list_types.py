@@ -1,7 +1,5 @@
 """Checks of x-kubernetes-list-type, x-kubernetes-list-map-keys and x-kubernetes-map-type."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

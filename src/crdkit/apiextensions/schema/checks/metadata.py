@@ -1,7 +1,5 @@
 """Restrictions on the schemas of apiVersion, kind and metadata."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 from typing import Final

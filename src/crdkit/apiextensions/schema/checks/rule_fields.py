@@ -1,7 +1,5 @@
 """Checks the ``x-kubernetes-validations`` entries of a CRD as far as possible without compiling their CEL."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from typing import Final

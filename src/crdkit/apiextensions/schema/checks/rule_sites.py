@@ -3,8 +3,6 @@
 It is a separate module so that the CEL package, which is slow to import, loads only if a schema has rules.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple, Protocol

@@ -4,8 +4,6 @@ A write to ``/status`` is validated only against the schema of the ``status`` fi
 forbidden at the root because such a write would bypass them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

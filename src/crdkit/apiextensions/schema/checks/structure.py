@@ -1,7 +1,5 @@
 """The rules for structural schemas ("Specifying a structural schema" in the Kubernetes documentation on CRDs)."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from itertools import chain

@@ -3,8 +3,6 @@
 The ipv4 and cidr formats use Kubernetes' "sloppy" parser, which allows leading zeros as Go did before 1.17.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The email format: one RFC 5322 address with an optional display name and comments, as Go's net/mail parses it."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

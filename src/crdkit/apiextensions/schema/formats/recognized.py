@@ -1,7 +1,5 @@
 """Lists the values of a schema's ``format`` keyword that kube-apiserver enforces. It ignores all others."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -1,11 +1,9 @@
 """The string formats of OpenAPI schemas. Each accepts the same values as in kube-openapi's strfmt package."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apiextensions.schema.formats import addresses, mail
 from crdkit.apiextensions.schema.patterns import CachedMatcher, compile_pattern
@@ -13,7 +11,7 @@ from crdkit.apimachinery.gocompat import duration
 from crdkit.apimachinery.gocompat.strfmt import is_base64, is_date, is_date_time, is_uuid
 from crdkit.apimachinery.meta.validation import names
 
-Predicate: TypeAlias = Callable[[str], bool]
+type Predicate = Callable[[str], bool]
 
 
 def _matches(pattern: str) -> Predicate:

@@ -3,8 +3,6 @@
 Rules cannot see untyped fields, but always see a resource's apiVersion, kind, name and generateName.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validates a CRD's CEL rules: they must compile and fit the cost limits, and the schema's defaults must pass them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from crdkit.apiextensions.schema.checks.rule_sites import NO_EXISTING_RULES, ExistingRules, Position, RuleSite

@@ -1,7 +1,5 @@
 """Compiles one CEL rule from ``x-kubernetes-validations``, together with its messageExpression."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The estimated cost of each rule in a schema, and the size limits that would reduce it. Used by ``crdkit cost``."""
 
-from __future__ import annotations
-
 import bisect
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The limits on the estimated cost of a CRD's CEL validation rules, which are checked when the CRD is written."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final

@@ -1,12 +1,10 @@
 """Evaluates a CRD's CEL rules on an object, enforces the cost limits and reports failures as kube-apiserver does."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 from dataclasses import field, replace
 from hashlib import blake2b
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apiextensions.schema.correlation import Correlated
 from crdkit.apiextensions.schema.error_limits import ErrorBudget
@@ -32,7 +30,7 @@ from crdkit.cel.values import NONE, Optional, Value
 
 logger = logging.getLogger(__name__)
 
-RuleObserver: TypeAlias = Callable[[JsonObject, bool], None]
+type RuleObserver = Callable[[JsonObject, bool], None]
 """Receives an entry of ``x-kubernetes-validations`` and whether it passed, after each evaluation without an error."""
 
 _MAX_MESSAGE_BYTES: Final = 5 * 1024

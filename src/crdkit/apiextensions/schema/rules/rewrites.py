@@ -3,8 +3,6 @@
 The estimator assumes the worst for intermediate values of unknown size, such as the result of ``string(n)``.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The entry point for running the CEL rules of a schema."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.schema.correlation import Correlated

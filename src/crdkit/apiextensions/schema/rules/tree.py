@@ -3,8 +3,6 @@
 Each node's rules are compiled on first use.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Validation of values against a schema's ``enum`` keyword."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 

@@ -1,7 +1,5 @@
 """Converts floats to integers as kube-apiserver's schema validation does, including its rounding and overflow."""
 
-from __future__ import annotations
-
 import math
 from decimal import Decimal
 from typing import Final

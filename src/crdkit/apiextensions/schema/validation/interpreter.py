@@ -1,7 +1,5 @@
 """The schema interpreter, which walks a value and finds the same errors as kube-openapi's validators."""
 
-from __future__ import annotations
-
 from functools import cached_property, partial
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validation of values against ``anyOf``, ``oneOf``, ``allOf`` and ``not``, which Kubernetes calls junctors."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from crdkit.apiextensions.schema.structural import Structural

@@ -1,7 +1,5 @@
 """Validation of numbers against ``minimum``, ``maximum``, ``multipleOf`` and the range of a format such as int32."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from crdkit.apiextensions.schema.formats.recognized import NUMBER_FORMATS

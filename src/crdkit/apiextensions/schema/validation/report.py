@@ -3,11 +3,9 @@
 Their messages are built lazily, because many, such as those in an anyOf branch, are never reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.error_limits import ErrorBudget
 from crdkit.apimachinery.gocompat.fmt import quote
@@ -17,7 +15,7 @@ from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, LinkedPath, from_links
 from crdkit.apimachinery.meta.types import Json
 
-BuildError: TypeAlias = Callable[[FieldPath, FieldPath], FieldError]
+type BuildError = Callable[[FieldPath, FieldPath], FieldError]
 """Builds an error from its field path and the path within the validated value, by which messages name it."""
 
 _MAX_INLINE_VISITS: Final = 10_000

@@ -1,7 +1,5 @@
 """Validation of values against a schema's ``type`` keyword, whose error messages also depend on ``format``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.schema.formats.recognized import is_recognized

@@ -1,7 +1,5 @@
 """Validates values against an OpenAPI schema."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.schema.correlation import Correlated

@@ -4,8 +4,6 @@ Values are built from the parser's event stream, because the loader of some PyYA
 deeply nested input.
 """
 
-from __future__ import annotations
-
 import copy
 import math
 import re

@@ -16,8 +16,6 @@ What only Go rejects is found in the parser's events. For the rest, `Masks` hide
 libyaml, and puts them back once the events have shown in which kind of scalar they are.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """YAML encoding as in sigs.k8s.io/yaml: sorted keys, quotes only where needed, and lines folded at 80 columns."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator

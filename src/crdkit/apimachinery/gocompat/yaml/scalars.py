@@ -4,8 +4,6 @@ Kubernetes uses go-yaml v2, which follows YAML 1.1 (``yes`` is true), except tha
 ``1:30`` stay strings.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Turns the bytes of a file or a request's body into text, as kubectl, Helm and kube-apiserver do."""
 
-from __future__ import annotations
-
 import codecs
 
 from crdkit.apimachinery.gocompat.yaml.scalars import YamlError

@@ -1,7 +1,5 @@
 """Field selectors as query parameters: ``metadata.name=a,spec.tier!=gold`` (apimachinery's fields.ParseSelector)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Final

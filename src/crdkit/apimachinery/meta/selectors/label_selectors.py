@@ -1,7 +1,5 @@
 """Label selectors as query parameters: ``tier in (web, api),!canary,size>3`` (apimachinery's labels.Parse)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from functools import cache

@@ -1,7 +1,5 @@
 """Label selectors in their object form, with ``matchLabels`` and ``matchExpressions`` (meta/v1 LabelSelector)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from itertools import repeat
 from typing import Final

@@ -1,7 +1,5 @@
 """Validation of names of the form ``example.com/path``, such as the controller of an IngressClass."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Validation of field manager names and of the entries in ``metadata.managedFields``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/overview/working-with-objects/names/.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Final

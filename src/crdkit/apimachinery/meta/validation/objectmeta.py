@@ -1,7 +1,5 @@
 """Validation of ObjectMeta on create and update."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Validation of URLs, whose rules depend on the Go release with which kube-apiserver was built."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validation of the service and CA bundle in the clientConfig of admission and conversion webhooks."""
 
-from __future__ import annotations
-
 import base64
 import itertools
 from collections.abc import Iterator

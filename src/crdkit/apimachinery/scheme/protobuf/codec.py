@@ -3,17 +3,13 @@
 The output matches Go's generated code byte for byte: fields are ordered by number and map entries by key.
 """
 
-from __future__ import annotations
-
 import base64
 import math
 import struct
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable
 from functools import cached_property
-from typing import Final, TypeAlias
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.gocompat.lru import cache_short_strings
@@ -36,7 +32,7 @@ _SHORT_LENGTHS: Final = [encode_varint(size) for size in range(0x80)]
 _SHORT_LENGTH_TAGS: Final = frozenset(number << 3 | LENGTH for number in range(1, 16))
 _SHORT_VARINT_TAGS: Final = frozenset(number << 3 | VARINT for number in range(1, 16))
 
-Encoder: TypeAlias = Callable[[Json], bytes]
+type Encoder = Callable[[Json], bytes]
 
 
 class Codec(ABC):

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Builds the protobuf encoder and decoder of each built-in type on first use, from its field definitions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime, timedelta
 from functools import cache, partial

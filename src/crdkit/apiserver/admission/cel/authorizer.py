@@ -1,7 +1,5 @@
 """Connect CEL's ``authorizer`` variable to the server's authorizer."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import Authorizer

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#validation-expression.
 """
 
-from __future__ import annotations
-
 import functools
 import hashlib
 from collections.abc import Container, Mapping, Sequence

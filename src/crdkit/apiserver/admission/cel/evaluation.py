@@ -1,9 +1,7 @@
 """Evaluate CEL expressions against an admission request, within a shared cost budget."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.offload import BudgetExceeded, run_in_thread
 from crdkit.apimachinery.meta.types import JsonObject
@@ -16,8 +14,6 @@ from crdkit.cel.interpreter.planner import Program
 from crdkit.cel.libraries import authorization
 from crdkit.cel.limits import PER_CALL_LIMIT, InlineTimer
 from crdkit.cel.values import MISSING, MapValue, Value
-
-T = TypeVar("T")
 
 POLICY_COST_BUDGET: Final = 10_000_000
 _INLINE_COST_BUDGET: Final = 50_000
@@ -161,7 +157,7 @@ class _LazyVariables(MapValue):
         return result
 
 
-async def evaluate_without_blocking(evaluate: Callable[[Activation], T], activation: Activation) -> T:
+async def evaluate_without_blocking[T](evaluate: Callable[[Activation], T], activation: Activation) -> T:
     """Return ``evaluate(activation)`` without letting costly CEL expressions stall other requests.
 
     It is first tried on the event loop with a small cost limit, then run again in a worker thread if it exceeds

@@ -4,8 +4,6 @@ kube-apiserver cannot convert some values, such as a timestamp or ``[[1]]``, so 
 fail with the same message, this module replaces such a value with a `NonJsonValue`.
 """
 
-from __future__ import annotations
-
 import base64
 import calendar
 import math

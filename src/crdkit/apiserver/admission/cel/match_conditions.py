@@ -1,7 +1,5 @@
 """Evaluation of ``matchConditions``, the CEL filters that decide whether a webhook or policy sees a request."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.errors import join_messages

@@ -3,15 +3,11 @@
 A MutatingAdmissionPolicy uses these literals to say how to change an object.
 """
 
-from __future__ import annotations
-
 import base64
 import math
 from collections.abc import Iterator, Mapping
 from dataclasses import field
-from typing import ClassVar, Final
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json

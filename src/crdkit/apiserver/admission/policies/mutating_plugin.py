@@ -1,7 +1,5 @@
 """The admission plugin that applies each matching MutatingAdmissionPolicy, once per binding and parameter object."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,11 +1,7 @@
 """Apply the ApplyConfiguration and JSONPatch mutations of one MutatingAdmissionPolicy."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy

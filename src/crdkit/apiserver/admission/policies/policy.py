@@ -1,7 +1,5 @@
 """The parts shared by validating and mutating admission policies."""
 
-from __future__ import annotations
-
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence

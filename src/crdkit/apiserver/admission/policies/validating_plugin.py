@@ -1,7 +1,5 @@
 """The admission plugin that evaluates each matching ValidatingAdmissionPolicy, per binding and parameter object."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -1,12 +1,8 @@
 """Evaluate the validations and audit annotations of one ValidatingAdmissionPolicy."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import field
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject

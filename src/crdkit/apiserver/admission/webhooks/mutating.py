@@ -1,7 +1,5 @@
 """The MutatingAdmissionWebhook plugin, which calls the matching webhooks in order and applies their patches."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final

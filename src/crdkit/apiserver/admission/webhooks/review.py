@@ -1,7 +1,5 @@
 """Encode AdmissionReview requests and decode their responses (admission.k8s.io v1 and v1beta1)."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Mapping, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The ValidatingAdmissionWebhook plugin, which calls all matching webhooks concurrently."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A single admission webhook: evaluating its match conditions and calling it."""
 
-from __future__ import annotations
-
 import logging
 from functools import cached_property
 

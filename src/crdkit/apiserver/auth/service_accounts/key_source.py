@@ -1,13 +1,13 @@
 """Loads the keys that sign and verify ServiceAccount tokens from files, or generates one and keeps it in storage."""
 
+# ruff: noqa: PLC0415 (the cryptography libraries are imported when a key is first needed)
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (the cryptography libraries are imported when a key is first needed)
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from errno import EINVAL
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apiserver.storage.cache import Cache
@@ -16,7 +16,6 @@ from crdkit.apiserver.storage.types import ABSENT, Conflict, Entry
 if TYPE_CHECKING:
     from crdkit.apiserver.auth.service_accounts.keys import KeySet, PrivateKey, PublicKey
 
-T = TypeVar("T")
 
 STORAGE_PREFIX: Final = "/registry/crdkit/keys/"
 """No API can read this directory: it belongs to no built-in kind, and the group of a CRD must contain a dot."""
@@ -63,7 +62,7 @@ class KeySource:
         return self.current()
 
 
-def _read(path: Path, parse: Callable[[bytes], T]) -> T:
+def _read[T](path: Path, parse: Callable[[bytes], T]) -> T:
     try:
         return parse(path.read_bytes())
     except ValueError as error:

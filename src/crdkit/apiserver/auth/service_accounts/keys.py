@@ -1,12 +1,10 @@
 """The keys that sign and verify JSON Web Tokens. This module is slow to import."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import cached_property
-from typing import Final, TypeAlias
+from typing import Final
 
 import jwt
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -20,8 +18,8 @@ from crdkit.apimachinery.gocompat.certificate import parse_certificate
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apimachinery.meta.types import JsonObject
 
-PrivateKey: TypeAlias = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
-PublicKey: TypeAlias = rsa.RSAPublicKey | ec.EllipticCurvePublicKey
+PrivateKey = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
+PublicKey = rsa.RSAPublicKey | ec.EllipticCurvePublicKey
 
 _CURVE_ALGORITHMS: Final = {"secp256r1": "ES256", "secp384r1": "ES384", "secp521r1": "ES512"}
 _CACHE_BYTES: Final = 4 * 1024 * 1024

@@ -1,7 +1,5 @@
 """Issues and validates ServiceAccount tokens: bound ones (KEP-1205), and the legacy ones that Secrets hold."""
 
-from __future__ import annotations
-
 import time
 from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence

@@ -3,15 +3,11 @@
 It rebuilds its state from the stored objects at start-up, so an interrupted cascading deletion resumes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time
 from collections.abc import Iterable
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError, internal_error

@@ -1,7 +1,5 @@
 """The rules by which the garbage collector decides what to do with an object, given its owners and dependents."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Tracks ownerReferences, so that the garbage collector knows which objects to check after each write."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import field
 

@@ -1,7 +1,5 @@
 """Lookups between kinds and storage keys, with which the garbage collector finds owners and deletes dependents."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Reads and writes objects for the garbage collector, whether this server or an extension API server stores them."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.controllers.client import Client

@@ -1,7 +1,5 @@
 """Find out whether the owner that an ownerReference names still exists."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat.lru import LRUCache

@@ -3,8 +3,6 @@
 Their metadata is listed and watched, and kept under keys such as ``/remote/example.com/kites/default/red``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import logging

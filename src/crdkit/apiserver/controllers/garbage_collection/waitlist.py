@@ -1,7 +1,5 @@
 """Tracks objects whose garbage collection must wait, because their kind or an owner's is not served."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 

@@ -5,11 +5,9 @@ an index (``i:0``). Elements are kept as strings in one canonical spelling, with
 number format, so they can be compared without parsing.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt, json, numeric
 from crdkit.apimachinery.gocompat.json import JsonError
@@ -17,7 +15,7 @@ from crdkit.apimachinery.gocompat.lru import cache_short_strings
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apiserver.managedfields.value import NonJsonValue
 
-Element: TypeAlias = str
+type Element = str
 
 _FIELD, _KEY, _VALUE, _INDEX = _PREFIXES = "f:", "k:", "v:", "i:"
 _LONG_ESCAPES: Final = {r"\b": r"\u0008", r"\f": r"\u000c"}

@@ -7,17 +7,15 @@ Sets are never modified, so a function's result may share nodes with its argumen
 can be serialized as it is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apiserver.managedfields.fieldpath import elements
 from crdkit.apiserver.managedfields.fieldpath.elements import Element, InvalidElement
 
-FieldSet: TypeAlias = dict[str, Any]
-Path: TypeAlias = tuple[Element, ...]
+type FieldSet = dict[str, Any]
+type Path = tuple[Element, ...]
 
 SELF: Final = "."
 LEAF: Final[FieldSet] = {}

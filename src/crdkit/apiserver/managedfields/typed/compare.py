@@ -1,8 +1,6 @@
 """Finds the fields that were removed, modified and added between two versions of an object, for managedFields."""
 
-from __future__ import annotations
-
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -14,7 +12,7 @@ from crdkit.apiserver.managedfields.typed.list_items import item_element
 from crdkit.apiserver.managedfields.typed.schema import UNTYPED_ATOMIC, Atom, ListType, MapType, Type
 from crdkit.apiserver.managedfields.value import equals
 
-_Nodes: TypeAlias = tuple[FieldSet | None, FieldSet | None]
+type _Nodes = tuple[FieldSet | None, FieldSet | None]
 """A field's subtree in the set of written fields and in the set of removed fields, each None if it is absent."""
 _UNCHANGED: Final = (None, None)
 _MODIFIED: Final = (LEAF, None)

@@ -1,7 +1,5 @@
 """Identifies list items for server-side apply: by value in a ``set`` list, and by key fields in a ``map`` list."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apiserver.managedfields.fieldpath import elements

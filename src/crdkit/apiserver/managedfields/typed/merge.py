@@ -1,7 +1,5 @@
 """Merging an applied configuration into a live object."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from crdkit.apimachinery.meta.types import Json, JsonObject

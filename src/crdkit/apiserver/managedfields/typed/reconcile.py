@@ -1,7 +1,5 @@
 """Adjusts managedFields after a schema change, such as a CRD update, has made a map or list atomic."""
 
-from __future__ import annotations
-
 from crdkit.apiserver.managedfields.fieldpath.sets import LEAF, FieldSet
 from crdkit.apiserver.managedfields.typed.schema import Scalar, Type
 

@@ -1,7 +1,5 @@
 """Removes fields from an object, as server-side apply does when a manager stops applying them."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion

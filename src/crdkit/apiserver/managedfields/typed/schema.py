@@ -3,11 +3,9 @@
 They give the type of each field, which maps and lists are atomic, and which keys identify the items of other lists.
 """
 
-from __future__ import annotations
-
 import enum
 from dataclasses import field
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
@@ -51,7 +49,7 @@ class ListType:
     """Whether every list map key must be set or have a default. Otherwise one key is enough."""
 
 
-Atom: TypeAlias = MapType | ListType | Scalar
+type Atom = MapType | ListType | Scalar
 
 
 @record(frozen=False, eq=False)

@@ -1,7 +1,5 @@
 """Computes which fields a field manager owns after it sends an object with server-side apply."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject

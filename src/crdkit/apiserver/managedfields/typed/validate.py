@@ -3,8 +3,6 @@
 Other constraints, such as formats and bounds, are left to ordinary validation.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt

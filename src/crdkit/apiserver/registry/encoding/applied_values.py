@@ -5,10 +5,8 @@ sees it, and it affects the resourceVersion: repeating the same apply counts as 
 ordinary update.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 
@@ -23,7 +21,7 @@ _CLIENT_METADATA: Final = (
     "deletionGracePeriodSeconds",
 )
 
-_Differences: TypeAlias = dict[str, tuple[Json, object]]
+type _Differences = dict[str, tuple[Json, object]]
 """The applied and the normalized value of each field in which they differ."""
 
 

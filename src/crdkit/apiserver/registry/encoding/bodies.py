@@ -1,7 +1,5 @@
 """Parses JSON, YAML and protobuf request bodies and finds their kind, with kube-apiserver's error messages."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

@@ -3,8 +3,6 @@
 Built-in kinds and custom resources have separate implementations in `crdkit.apiserver.resources`.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from functools import cached_property

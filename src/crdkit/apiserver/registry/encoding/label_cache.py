@@ -1,7 +1,5 @@
 """A cache of the labels of stored objects, so that label selectors need not decode them on every request."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

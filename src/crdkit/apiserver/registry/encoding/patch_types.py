@@ -1,7 +1,5 @@
 """The media types of PATCH requests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -6,8 +6,6 @@ which is not stored. A stored object is called *canonical* if these two edits ar
 conversion, pruning or defaulting.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple, cast

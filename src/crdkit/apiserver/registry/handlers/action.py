@@ -1,9 +1,6 @@
 """POST endpoints that perform an action instead of storing their body, such as access reviews."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TypeAlias
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -19,7 +16,7 @@ from crdkit.apiserver.registry.resource import Endpoint, Resource
 from crdkit.apiserver.registry.store import Store
 from crdkit.apiserver.registry.strategy import Strategy
 
-ActionHandler: TypeAlias = Callable[[Store, Resource, WriteContext, JsonObject], Awaitable[JsonObject]]
+type ActionHandler = Callable[[Store, Resource, WriteContext, JsonObject], Awaitable[JsonObject]]
 """Performs an action, given the decoded and admitted body, and returns the response object. Raises `StatusError`."""
 
 

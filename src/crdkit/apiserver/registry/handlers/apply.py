@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/using-api/server-side-apply/.
 """
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import bad_request, conflict, unknown
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Continue tokens for paginated lists, in kube-apiserver's format."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import posixpath

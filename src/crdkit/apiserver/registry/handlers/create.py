@@ -1,7 +1,5 @@
 """Handles POST requests that create an object."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.attributes import RequestAttributes

@@ -1,7 +1,5 @@
 """The delete and deletecollection verbs. An object with finalizers or a grace period is only marked as terminating."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Final, NamedTuple

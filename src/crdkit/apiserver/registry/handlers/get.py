@@ -1,7 +1,5 @@
 """Handles GET requests for a single object or subresource."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import bad_request, invalid, not_found, unknown
 from crdkit.apiserver.registry import metadata

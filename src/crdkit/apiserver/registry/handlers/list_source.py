@@ -3,8 +3,6 @@
 The difference shows when conversions fail, because every object that is read from etcd is converted again.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.features import Feature

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list.
 """
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 from collections.abc import Sequence

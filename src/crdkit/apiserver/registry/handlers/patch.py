@@ -1,7 +1,5 @@
 """The patch verb: JSON Patch, JSON merge patch, strategic merge patch and server-side apply."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT

@@ -1,12 +1,8 @@
 """Parses and applies the patch formats of `apimachinery.patch`, and fails as kube-apiserver does."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.status import StatusError, bad_request, failure, unknown

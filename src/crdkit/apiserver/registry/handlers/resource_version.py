@@ -1,7 +1,5 @@
 """Parses the resourceVersion parameter of get, list and watch requests, and waits for storage to reach it."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Filtering of stored objects by label, field and shard selectors."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from crdkit.apimachinery.meta.time_slice import time_sliced

@@ -4,8 +4,6 @@ A selector is a CEL expression that is only parsed, such as ``shardRange(object.
 '0x8000000000000000')``. Several ranges are joined by ``||``. See KEP-5866.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple

@@ -3,8 +3,6 @@
 Such a deletion skips admission and finalizers, so it needs its own permission, and never removes a readable object.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

@@ -1,7 +1,5 @@
 """Handles PUT requests, which replace an object or subresource."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from crdkit.apimachinery.meta.features import Feature

@@ -1,9 +1,6 @@
 """Defines `VirtualEndpoint`, an API endpoint that computes its responses instead of serving stored objects."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TypeAlias
 
 from crdkit.apiserver.registry.encoding.codec import Codec
 from crdkit.apiserver.registry.request import Request, Response
@@ -11,7 +8,7 @@ from crdkit.apiserver.registry.resource import Endpoint, Resource
 from crdkit.apiserver.registry.store import Store
 from crdkit.apiserver.registry.strategy import Strategy
 
-VirtualHandler: TypeAlias = Callable[[Store, Endpoint, Request], Awaitable[Response]]
+type VirtualHandler = Callable[[Store, Endpoint, Request], Awaitable[Response]]
 
 
 class VirtualEndpoint(Endpoint):

@@ -3,15 +3,13 @@
 See https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
@@ -32,9 +30,6 @@ from crdkit.apiserver.storage.subscription import Subscription
 from crdkit.apiserver.storage.types import Compacted, Entry, Event, EventKind, Page, Revision, WatchOverflow
 from crdkit.apiserver.trace.entries import Subject, Watcher
 from crdkit.apiserver.trace.trace import WatchRecorder
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 ADDED: Final = "ADDED"
 MODIFIED: Final = "MODIFIED"
@@ -306,7 +301,7 @@ class _Watch:
             for item in sent:
                 self.recorder.deliver(item.revision)
 
-    async def _with_retries(self, step: Callable[[T], Awaitable[R]], argument: T) -> R:
+    async def _with_retries[T, R](self, step: Callable[[T], Awaitable[R]], argument: T) -> R:
         """Call ``step(argument)`` for some watch events, retrying with backoff while version conversion fails.
 
         Skipping the events instead would leave informers with stale data. This gives up with `_Unconvertible` when the
@@ -317,7 +312,7 @@ class _Watch:
         except StatusError:
             return await self._retry(step, argument)
 
-    async def _retry(self, step: Callable[[T], Awaitable[R]], argument: T) -> R:
+    async def _retry[T, R](self, step: Callable[[T], Awaitable[R]], argument: T) -> R:
         cache, health = self.store.cache, self.resource.cache_health
         failed_at = cache.revision
         deadline = time.monotonic() + cache_health.MAX_STALL_SECONDS

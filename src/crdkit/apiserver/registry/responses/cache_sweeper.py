@@ -4,8 +4,6 @@ Freeing them at deletion is not enough. A watch, paginated list or deletecollect
 it has been deleted, which caches it again.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from typing import Final

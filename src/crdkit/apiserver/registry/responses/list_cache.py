@@ -4,8 +4,6 @@ The watch cache keeps objects in chunks of consecutive keys. The JSON for a chun
 freed when any object in it changes.
 """
 
-from __future__ import annotations
-
 import weakref
 from collections import deque
 from collections.abc import Sequence

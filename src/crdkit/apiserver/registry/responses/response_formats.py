@@ -1,10 +1,8 @@
 """Rendering in the format that the Accept header requests: full objects, Tables or metadata only."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import errors
@@ -27,7 +25,7 @@ _METADATA_ORDER: Final = tuple(json_fields(OBJECT_META, DEFAULT))
 _META: Final = "meta.k8s.io"
 INITIAL_EVENTS_END: Final = "k8s.io/initial-events-end"
 
-ObjectReader: TypeAlias = Callable[[Entry, int], Awaitable[JsonObject]]
+type ObjectReader = Callable[[Entry, int], Awaitable[JsonObject]]
 """Decodes a stored object, and gives it a revision as its resourceVersion."""
 
 

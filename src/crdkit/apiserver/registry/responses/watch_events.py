@@ -1,7 +1,5 @@
 """Encoding of watch events. Watchers that request the same format share the encoded bytes."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from typing import Final
 

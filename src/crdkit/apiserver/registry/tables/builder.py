@@ -1,16 +1,14 @@
 """Helpers for defining the ``kubectl get`` columns of built-in kinds, each with a function that computes its value."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apiserver.registry.tables.durations import age
 from crdkit.apiserver.registry.tables.table import AGE, CREATED_DESCRIPTION, NAME, Column, Table
 
-Cell: TypeAlias = Callable[[JsonObject], Json]
-TableColumn: TypeAlias = tuple[Column, Cell]
+type Cell = Callable[[JsonObject], Json]
+type TableColumn = tuple[Column, Cell]
 
 
 def object_name(obj: JsonObject) -> Json:

@@ -1,7 +1,5 @@
 """Formats durations as in the AGE column of ``kubectl get``, such as ``5m30s`` or ``12d``."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from crdkit.apimachinery.meta import time

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/kubectl/jsonpath/.
 """
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Tables for custom resources, built from a CRD's additionalPrinterColumns."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """The columns of a kind's Table representation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final
 

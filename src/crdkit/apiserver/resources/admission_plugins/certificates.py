@@ -1,10 +1,6 @@
 """The admission plugins for CertificateSigningRequests and ClusterTrustBundles."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.status import forbidden

@@ -1,7 +1,5 @@
 """Helpers for admission plugins to read stored objects and to reject a request."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError, forbidden
 from crdkit.apimachinery.meta.time_slice import time_sliced

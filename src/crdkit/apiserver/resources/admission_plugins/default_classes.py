@@ -1,10 +1,7 @@
 """The DefaultStorageClass and DefaultIngressClass admission plugins."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject

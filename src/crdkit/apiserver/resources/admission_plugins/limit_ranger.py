@@ -1,11 +1,7 @@
 """The LimitRanger admission plugin. See https://kubernetes.io/docs/concepts/policy/limit-range/."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.features import Feature

@@ -1,8 +1,6 @@
 """The NamespaceLifecycle admission plugin, which keeps new objects out of missing and terminating namespaces."""
 
-from __future__ import annotations
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.features import Feature

@@ -3,11 +3,7 @@
 See https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/.
 """
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.meta.time_slice import time_sliced

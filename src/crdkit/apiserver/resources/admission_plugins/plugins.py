@@ -1,7 +1,5 @@
 """Lists the built-in admission plugins and the resources that each applies to, and loads them on first use."""
 
-from __future__ import annotations
-
 import pkgutil
 from collections.abc import Mapping
 from typing import Final

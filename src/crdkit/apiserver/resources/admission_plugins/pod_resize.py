@@ -1,11 +1,7 @@
 """The admission plugins that reject a resize which the pod's node cannot perform."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.features import Feature

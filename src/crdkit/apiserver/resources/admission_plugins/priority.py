@@ -1,10 +1,6 @@
 """The Priority admission plugin, which sets a pod's priority from its PriorityClass."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.time_slice import time_sliced

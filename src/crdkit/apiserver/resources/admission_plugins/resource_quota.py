@@ -1,12 +1,8 @@
 """The ResourceQuota admission plugin, which enforces the quotas of a namespace."""
 
-from __future__ import annotations
-
 import asyncio
-from typing import Final
+from typing import Final, override
 from weakref import WeakValueDictionary
-
-from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError

@@ -1,11 +1,7 @@
 """The RuntimeClass admission plugin, which applies a RuntimeClass's overhead and scheduling settings to pods."""
 
-from __future__ import annotations
-
 import math
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.features import Feature

@@ -1,12 +1,8 @@
 """The ServiceAccount admission plugin, which gives each new pod a ServiceAccount and mounts its token."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,10 +1,6 @@
 """The StorageObjectInUseProtection and PersistentVolumeClaimResize admission plugins."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.status import forbidden
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """Defaulting and validation of admission policy bindings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

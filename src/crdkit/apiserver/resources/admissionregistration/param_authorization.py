@@ -3,8 +3,6 @@
 Otherwise, a policy's messages could leak those objects to its author.
 """
 
-from __future__ import annotations
-
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError

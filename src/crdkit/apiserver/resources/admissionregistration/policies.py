@@ -1,7 +1,5 @@
 """Defaulting and validation of ValidatingAdmissionPolicy and MutatingAdmissionPolicy."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final

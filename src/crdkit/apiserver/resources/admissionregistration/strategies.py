@@ -1,11 +1,7 @@
 """Connects the defaults, validation and table columns of the admissionregistration.k8s.io/v1 kinds to the server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.errors import FieldError, field_warning, invalid
 from crdkit.apimachinery.meta.features import Feature

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#type-checking.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple

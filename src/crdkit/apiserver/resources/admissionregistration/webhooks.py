@@ -1,7 +1,5 @@
 """Defaulting and validation of MutatingWebhookConfiguration and ValidatingWebhookConfiguration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

@@ -4,12 +4,8 @@ Unlike other built-in kinds, a decoded CRD keeps its empty lists and maps, becau
 absent ones. They are dropped (*normalized*) for storage and for clients.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apiextensions.crd import decoding, defaulting
 from crdkit.apimachinery.gocompat import json

@@ -1,11 +1,7 @@
 """Connects the CRD defaulting and validation in `apiextensions.crd` to the customresourcedefinitions endpoints."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.crd import defaulting, preparing, status, warnings
 from crdkit.apiextensions.crd.schemas import all_nodes

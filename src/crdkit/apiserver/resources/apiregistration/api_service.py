@@ -1,12 +1,8 @@
 """APIService (apiregistration.k8s.io/v1). `crdkit.apiserver.aggregation` acts on those that name a Service."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors, time

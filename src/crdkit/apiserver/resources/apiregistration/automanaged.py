@@ -1,7 +1,5 @@
 """Builds the APIServices that the API server registers for its built-in APIs and for those of CRDs."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject

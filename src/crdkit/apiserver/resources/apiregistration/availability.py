@@ -1,7 +1,5 @@
 """The Available condition of APIServices."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject

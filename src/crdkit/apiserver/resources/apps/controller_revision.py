@@ -1,10 +1,7 @@
 """Validation and table columns for ControllerRevisions (apps/v1)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError

@@ -1,11 +1,7 @@
 """Defaults, validation, warnings and table columns for Deployments (apps/v1)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError

@@ -1,10 +1,6 @@
 """Defaults, validation, warnings and table columns for ReplicaSets (apps/v1)."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN

@@ -1,8 +1,6 @@
 """Evaluates TokenReviews and SelfSubjectReviews (authentication.k8s.io/v1)."""
 
-from __future__ import annotations
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.status import bad_request

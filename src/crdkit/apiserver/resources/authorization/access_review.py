@@ -1,11 +1,7 @@
 """SubjectAccessReview and its self and local variants (authorization.k8s.io/v1), as used by ``kubectl auth can-i``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors

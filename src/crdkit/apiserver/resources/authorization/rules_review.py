@@ -1,8 +1,6 @@
 """SelfSubjectRulesReview (authorization.k8s.io/v1), as used by ``kubectl auth can-i --list``."""
 
-from __future__ import annotations
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,8 +1,6 @@
 """Serves HorizontalPodAutoscalers in autoscaling/v1 by converting them to and from autoscaling/v2."""
 
-from __future__ import annotations
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.types import JsonObject

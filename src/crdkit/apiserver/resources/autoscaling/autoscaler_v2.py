@@ -1,11 +1,7 @@
 """Defaults and validation for HorizontalPodAutoscalers in autoscaling/v2, the version in which they are stored."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError

@@ -1,7 +1,5 @@
 """The defaults and validation of an autoscaler's ``spec.behavior`` (KEP-853)."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject

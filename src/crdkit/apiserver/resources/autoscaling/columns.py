@@ -1,7 +1,5 @@
 """The columns of ``kubectl get horizontalpodautoscalers``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -4,8 +4,6 @@ Fields that v1 lacks, such as ``spec.behavior``, are carried as JSON in ``autosc
 annotations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
@@ -140,7 +138,7 @@ def _parse_annotation(annotation: str, section: str, field: str, kube: KubeVersi
         elif field == "behavior":
             value = _change_initials(value, str.lower)
         return _autoscaler("v2", {section: {field: value}}, kube)[section].get(field)
-    except (json.JsonError, DecodeError):
+    except json.JsonError, DecodeError:
         return None
 
 

@@ -1,7 +1,5 @@
 """Validation of an autoscaler's metrics and object references, in their autoscaling/v2 form."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The completion indexes of Indexed Jobs, written as increasing intervals such as ``1,3-5``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import pairwise
 

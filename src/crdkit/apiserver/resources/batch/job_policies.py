@@ -1,7 +1,5 @@
 """Validation of a Job's pod failure policy (KEP-3329) and success policy (KEP-3998)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The rules for a JobSpec that apply both in a Job and in a CronJob's job template."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

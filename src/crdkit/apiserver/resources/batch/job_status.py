@@ -1,7 +1,5 @@
 """Validation of a Job's status, which must follow the Job life cycle whichever controller writes it (KEP-4368)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

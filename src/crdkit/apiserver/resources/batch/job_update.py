@@ -1,7 +1,5 @@
 """The changes that an update may make to the spec of a Job."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -6,8 +6,6 @@ weekday 7, and word errors differently.
 See https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax.
 """
 
-from __future__ import annotations
-
 import re
 import zoneinfo
 from collections.abc import Iterator
@@ -91,7 +89,7 @@ def validate_time_zone(name: str, path: FieldPath, _scope: Scope) -> Iterator[Fi
 def _is_known_zone(name: str) -> bool:
     try:
         return name in ("", "Local") or bool(_ZONE_NAME.fullmatch(name) and zoneinfo.ZoneInfo(name))
-    except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
+    except zoneinfo.ZoneInfoNotFoundError, ValueError, OSError:
         return False
 
 

@@ -1,7 +1,5 @@
 """Publishes the server's address as the endpoint of the Service ``default/kubernetes``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Publishes the ConfigMap from which extension API servers learn how to authenticate their clients."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

@@ -4,8 +4,6 @@ Most are read from `RECORDED`, which ``make record`` writes from each release's 
 are added when the objects are stored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final

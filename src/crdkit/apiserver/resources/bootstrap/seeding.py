@@ -4,8 +4,6 @@ Bypassing the API makes start-up faster, and means that no admission webhook can
 already be defaulted and valid.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Formats labels and long lists for the columns that ``kubectl get`` shows for built-in kinds."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Mapping
 from typing import Final

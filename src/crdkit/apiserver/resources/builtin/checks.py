@@ -1,7 +1,5 @@
 """Checks of single values, such as enumerations, bounds, lengths and name formats. `rules` combines them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 

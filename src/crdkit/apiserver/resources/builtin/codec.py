@@ -1,12 +1,8 @@
 """Decodes request bodies of built-in kinds: checks field types, drops unknown fields and applies defaults."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject

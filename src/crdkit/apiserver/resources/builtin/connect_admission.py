@@ -3,12 +3,8 @@
 Webhooks and policies get the options of the request, such as a PodExecOptions, as its object.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.status import bad_request, internal_error

@@ -4,8 +4,6 @@ They reject the same objects as before. But their errors have a standard wording
 two lists removes repeated errors. Only markers that are beta or stable have this effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Helpers for reading and defaulting the fields of built-in objects and showing them in tables and errors."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from crdkit.apimachinery.gocompat import fmt

@@ -1,7 +1,5 @@
 """Removes the fields of built-in objects whose feature gates are off, as the type tables mark them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from typing import Final, NamedTuple

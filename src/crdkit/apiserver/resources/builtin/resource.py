@@ -1,12 +1,9 @@
 """Assembles the REST resource of a built-in kind: its endpoints, its storage encoding and its version conversion."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import ConversionFailed

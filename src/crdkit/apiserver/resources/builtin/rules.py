@@ -11,10 +11,8 @@ signature of a check. Clients see the errors in the order in which the checks ru
 This module combines checks for objects and lists. The checks of single values are in `checks`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, TypeAlias
+from typing import Any
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
@@ -43,7 +41,7 @@ class SpecScope(Scope):
     """The stored spec, or empty on create."""
 
 
-Check: TypeAlias = Callable[[Json, FieldPath, Any], Iterable[FieldError]]
+type Check = Callable[[Json, FieldPath, Any], Iterable[FieldError]]
 """A function that takes a value, its field path and a `Scope` (or a subclass), and returns the value's errors."""
 
 

@@ -1,10 +1,6 @@
 """The /scale subresource of built-in kinds."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.status import GroupResource, invalid

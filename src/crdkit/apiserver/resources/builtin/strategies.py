@@ -1,7 +1,5 @@
 """Maps each built-in kind to the module with its defaults and validation, which is imported on first use."""
 
-from __future__ import annotations
-
 import pkgutil
 from typing import Final
 

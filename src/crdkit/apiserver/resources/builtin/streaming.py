@@ -1,7 +1,5 @@
 """The subresources that connect a client to a container or node: attach, exec, log, portforward and proxy."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import rfc3339

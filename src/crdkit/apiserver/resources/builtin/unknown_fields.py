@@ -1,7 +1,5 @@
 """Finds the fields that another Kubernetes release has stored in an object, and that this one would drop."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Helpers that compare an update with the stored object: immutable fields, ratcheting and diffs for errors."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Iterable, Iterator
 from itertools import islice

@@ -3,11 +3,8 @@
 crdkit has no signing controller, so a certificate appears only if a client writes one to the status.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.errors import FieldError

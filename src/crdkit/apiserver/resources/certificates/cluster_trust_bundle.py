@@ -1,14 +1,11 @@
 """Validation and table columns for ClusterTrustBundles (certificates.k8s.io/v1)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from functools import partial
-from typing import Final
+from typing import Final, override
 
 from cryptography import x509
-from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, pem
 from crdkit.apimachinery.gocompat.certificate import parse_certificate
@@ -44,7 +41,7 @@ def _anchor_problem(block: pem.Block) -> str | None:
         return "has PEM block headers"
     try:
         extensions = parse_certificate(block.body or b"").fields.extensions
-    except (ValueError, TypeError, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
+    except ValueError, TypeError, x509.DuplicateExtension, x509.UnsupportedGeneralNameType:
         return "does not parse as X.509"
     for extension in extensions:
         if isinstance(extension.value, x509.BasicConstraints) and extension.value.ca:

@@ -1,7 +1,5 @@
 """Parses the fields of a CertificateSigningRequest that hold base64-encoded PEM."""
 
-from __future__ import annotations
-
 import base64
 
 from cryptography import x509

@@ -1,15 +1,12 @@
 """Defaults, validation and table columns for PodCertificateRequests (certificates.k8s.io/v1)."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Final
+from typing import Final, override
 
 from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
-from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import OMITTED, FieldError
@@ -63,7 +60,7 @@ def _validate_stub(stub: bytes, scope: Scope) -> Iterator[FieldError]:
         request = x509.load_der_x509_csr(stub)
         key = request.public_key()
         is_signed = request.is_signature_valid
-    except (ValueError, UnsupportedAlgorithm, x509.InvalidVersion):
+    except ValueError, UnsupportedAlgorithm, x509.InvalidVersion:
         yield errors.invalid(_STUB, OMITTED, "must be a valid PKCS#10 CSR")
         return
     if not isinstance(key, ed25519.Ed25519PublicKey | ec.EllipticCurvePublicKey | rsa.RSAPublicKey):

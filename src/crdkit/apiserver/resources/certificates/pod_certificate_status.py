@@ -1,15 +1,12 @@
 """The /status subresource of PodCertificateRequests, through which a signer issues or denies a certificate."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
-from typing import Final
+from typing import Final, override
 
 from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
-from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, pem
 from crdkit.apimachinery.gocompat.certificate import parse_certificate

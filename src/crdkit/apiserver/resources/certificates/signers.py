@@ -1,7 +1,5 @@
 """The permissions that users have on certificate signers."""
 
-from __future__ import annotations
-
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.auth.user import User

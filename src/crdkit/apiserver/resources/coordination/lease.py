@@ -1,7 +1,5 @@
 """Validation and table columns for Leases (coordination.k8s.io/v1)."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column

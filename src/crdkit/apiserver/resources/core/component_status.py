@@ -1,8 +1,6 @@
 """Serves the deprecated ComponentStatus kind (core/v1), whose objects are computed on request instead of stored."""
 
-from __future__ import annotations
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.status import GroupResource, not_found
 from crdkit.apimachinery.meta.types import JsonObject

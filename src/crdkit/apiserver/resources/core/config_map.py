@@ -1,12 +1,8 @@
 """Validation and table columns for ConfigMaps (core/v1), with the size and immutability checks that Secrets share."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator, Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError

@@ -1,7 +1,5 @@
 """Checks that a TLS Secret's certificate matches its private key, with the messages of Go's ``tls.X509KeyPair``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 
@@ -60,11 +58,11 @@ def _mismatch(certificate: bytes, key: bytes) -> str | None:
         return str(error)
     try:
         public = fields.public_key()
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         return "x509: malformed certificate"
     try:
         derived = serialization.load_der_private_key(key, password=None).public_key()
-    except (ValueError, TypeError, UnsupportedAlgorithm):
+    except ValueError, TypeError, UnsupportedAlgorithm:
         return "tls: failed to parse private key"
     if type(derived) is not type(public):
         return "tls: private key type does not match public key type"

@@ -1,11 +1,7 @@
 """Defaults, validation and deletion of Namespaces (core/v1), and their /status and /finalize subresources."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import FieldError

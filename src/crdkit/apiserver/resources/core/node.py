@@ -1,14 +1,10 @@
 """Defaults, validation, warnings and table columns for Nodes (core/v1)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors

@@ -1,11 +1,7 @@
 """Defaults, validation, warnings and table columns for ReplicationControllers (core/v1)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature

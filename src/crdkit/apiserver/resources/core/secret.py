@@ -1,12 +1,8 @@
 """Defaults, validation, warnings and table columns for Secrets (core/v1)."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.gocompat.json_scanner import JsonError

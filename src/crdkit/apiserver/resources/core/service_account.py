@@ -1,11 +1,7 @@
 """Warnings and table columns for ServiceAccounts (core/v1)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.errors import field_warning
 from crdkit.apimachinery.meta.features import Feature

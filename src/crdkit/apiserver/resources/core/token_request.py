@@ -1,7 +1,5 @@
 """The /token subresource of ServiceAccounts."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, override
 
 from crdkit.apiextensions.crd.model import CRDVersion, empty_schema
 from crdkit.apimachinery.gocompat import json

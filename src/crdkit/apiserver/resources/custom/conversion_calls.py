@@ -1,7 +1,5 @@
 """Makes the conversion webhook calls that reads need, and shares them between concurrent readers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence

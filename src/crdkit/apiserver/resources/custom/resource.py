@@ -1,10 +1,7 @@
 """Serves one version of a CRD: its endpoints, and conversion from and to the storage version."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.gocompat import fmt, json

@@ -1,11 +1,7 @@
 """Implements the /scale subresource of custom resources, which reads and sets their replica count."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.crd.model import CRD, Scale
 from crdkit.apimachinery.gocompat import json

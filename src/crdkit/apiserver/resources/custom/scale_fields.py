@@ -1,9 +1,7 @@
 """Reads, writes and validates the fields of a custom resource that its CRD maps to /scale."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from crdkit.apiextensions.crd.model import Scale
 from crdkit.apiextensions.schema.field_paths import scale_field
@@ -22,7 +20,6 @@ _GO_TYPES: Final = {
     dict: "map[string]interface {}",
     list: "[]interface {}",
 }
-T = TypeVar("T", int, str)
 
 
 class AccessError(ValueError):
@@ -89,7 +86,7 @@ def _error_path(path: str) -> FieldPath:
     return FieldPath(path.split("."))
 
 
-def _get(obj: JsonObject, path: str, expected: type[T]) -> T | None:
+def _get[T: (int, str)](obj: JsonObject, path: str, expected: type[T]) -> T | None:
     value: Json = obj
     names = list(map(str, scale_field(path)))
     for depth, name in enumerate(names, 1):

@@ -1,12 +1,8 @@
 """Prepares and validates writes to custom resources: sets metadata.generation, and checks the schema and CEL rules."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Final, TypeAlias
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apiextensions.crd.model import CRD, CRDVersion
 from crdkit.apimachinery.gocompat import fmt
@@ -30,7 +26,7 @@ from crdkit.apiserver.resources.custom import scale_fields
 INLINE_COST_BUDGET: Final = 10_000
 """The CEL cost, a few milliseconds' worth, beyond which validation moves to a worker thread."""
 
-FindCRD: TypeAlias = Callable[[str], CRD | None]
+type FindCRD = Callable[[str], CRD | None]
 """Returns the current state of the CRD with a given name."""
 
 

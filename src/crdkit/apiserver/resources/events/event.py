@@ -1,11 +1,7 @@
 """Serves events.k8s.io/v1 Events, which are stored as core/v1 Events but have other field names and stricter rules."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors

@@ -1,10 +1,6 @@
 """FlowSchema and PriorityLevelConfiguration. Their specs are defaulted, but neither validated nor enforced."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import parse_constant

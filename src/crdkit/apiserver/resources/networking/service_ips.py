@@ -3,13 +3,9 @@
 crdkit stores these objects but, unlike Kubernetes, does not use them to allocate cluster IPs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors

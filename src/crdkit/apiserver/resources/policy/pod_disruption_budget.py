@@ -1,7 +1,5 @@
 """Validation and table columns for PodDisruptionBudgets (policy/v1)."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.validation import names

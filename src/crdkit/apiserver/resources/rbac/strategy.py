@@ -1,10 +1,7 @@
 """The base class for RBAC roles and bindings, which checks their writes for privilege escalation."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names

@@ -1,7 +1,5 @@
 """Validates the spec and status of ResourceClaims, in the form that v1 and v1beta2 have."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

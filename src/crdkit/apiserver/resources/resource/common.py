@@ -1,7 +1,5 @@
 """Checks that several kinds of dynamic resource allocation share: names, bounded collections and configuration."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Validates the spec of ResourceSlices, in the form that v1 and v1beta2 have."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from decimal import Decimal

@@ -4,8 +4,6 @@ A scheduler needs ``resourceclaims/binding`` to allocate or reserve a claim. A d
 with its own name, to report on its devices.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,12 +1,8 @@
 """Serves the dynamic resource allocation kinds of resource.k8s.io, such as ResourceClaim and DeviceClass."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import errors, time

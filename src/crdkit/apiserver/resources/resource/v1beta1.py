@@ -1,7 +1,5 @@
 """Converts resource.k8s.io/v1beta1 objects to and from the later versions, which all have the same fields."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,11 +1,7 @@
 """Defaults, validation and table columns for StorageClasses and VolumeAttributesClasses (storage.k8s.io/v1)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError, field_warning

@@ -1,11 +1,7 @@
 """Validation and warnings for CSIStorageCapacities (storage.k8s.io/v1)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.errors import field_warning
 from crdkit.apimachinery.meta.features import Feature

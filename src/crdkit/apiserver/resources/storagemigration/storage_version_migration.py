@@ -1,12 +1,8 @@
 """StorageVersionMigration (storagemigration.k8s.io): a request to rewrite objects in their storage version."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors

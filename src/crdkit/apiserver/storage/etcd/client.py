@@ -1,14 +1,12 @@
 """A gRPC client for etcd, with failover and retries."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os
 from collections.abc import AsyncGenerator, Coroutine, Sequence
 from functools import cache
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 # gRPC would log every failed attempt to connect. The errors that this module raises give the reason once.
 os.environ.setdefault("GRPC_VERBOSITY", "NONE")
@@ -69,8 +67,6 @@ _NO_RESULT: Final = (
     grpc.StatusCode.INTERNAL,  # a stream that was reset
 )
 """The codes of calls that broke off, as opposed to being rejected by etcd."""
-
-T = TypeVar("T")
 
 
 class OutOfRange(Exception):
@@ -244,7 +240,7 @@ def _is_transient(error: grpc.aio.AioRpcError) -> bool:
     return error.code() in _NO_RESULT or _was_not_executed(error)
 
 
-async def _unless_interrupted(operation: Coroutine[Any, Any, T], interruption: asyncio.Future[None]) -> T:
+async def _unless_interrupted[T](operation: Coroutine[Any, Any, T], interruption: asyncio.Future[None]) -> T:
     """Await a read or write on a new gRPC stream, but raise `CancelledError` as soon as ``interruption`` is done.
 
     Without this, a read could hang forever, because gRPC may not wake the reader when a new stream is cancelled.

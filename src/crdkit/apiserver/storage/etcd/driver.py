@@ -6,9 +6,7 @@ import asyncio
 import contextlib
 import logging
 import time
-from typing import TYPE_CHECKING, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Final, override
 
 from crdkit.apiserver.storage.errors import StorageClosed, StorageError, Unavailable, UnknownFormat
 from crdkit.apiserver.storage.etcd import client as calls
@@ -222,7 +220,7 @@ class EtcdDriver(SharedDriver):
         try:
             async with asyncio.timeout(RECENT_SECONDS):
                 return await self._recent(newest, Revision(max(newest - count, 1)), size)
-        except (TimeoutError, StorageError):
+        except TimeoutError, StorageError:
             return newest, []
 
     async def _recent(self, newest: Revision, after: Revision, size: int) -> tuple[Revision, list[Event]]:

@@ -1,7 +1,5 @@
 """Finds out why a TLS connection to etcd fails, since gRPC's errors say little more than that it has."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from contextlib import suppress
@@ -57,7 +55,7 @@ def _reason(error: OSError) -> str:
     reason = (getattr(error, "reason", None) or str(error)).lower().replace("_", " ")
     if "alert" in reason and ("certificate" in reason or "unknown ca" in reason):
         return f"it requires a client certificate from a CA that it trusts ({reason})"
-    # Some builds, such as Debian's Python 3.11.2, report an unexpected end of the connection as SSLZeroReturnError.
+    # Some builds of Python report an unexpected end of the connection as SSLZeroReturnError.
     if (
         isinstance(error, ssl.SSLEOFError | ssl.SSLZeroReturnError | ConnectionResetError)
         or "wrong version number" in reason

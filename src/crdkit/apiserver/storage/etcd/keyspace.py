@@ -1,7 +1,5 @@
 """Translation between etcd's keys and values and those that the rest of the server sees."""
 
-from __future__ import annotations
-
 import logging
 from typing import Protocol
 

@@ -3,8 +3,6 @@
 The leader is the server that created a well-known key. The key has an etcd lease, so it expires if the leader dies.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

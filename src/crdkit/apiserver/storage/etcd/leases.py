@@ -1,7 +1,5 @@
 """Leases that make etcd delete keys when their time to live has passed."""
 
-from __future__ import annotations
-
 import math
 import time
 from typing import Final

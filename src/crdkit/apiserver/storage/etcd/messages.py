@@ -1,7 +1,5 @@
 """Protobuf encoding of the etcd v3 messages that the driver uses (etcdserverpb/rpc.proto)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import field
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Recognizes the keys that show that a kube-apiserver uses an etcd, or has used it, under any prefix."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiserver.storage.etcd import messages

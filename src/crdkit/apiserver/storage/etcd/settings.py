@@ -1,7 +1,5 @@
 """Connection settings for etcd."""
 
-from __future__ import annotations
-
 import ipaddress
 from pathlib import Path
 from typing import Final

@@ -3,8 +3,6 @@
 Each write's expected revision is checked as if the earlier writes in the batch had already committed.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from typing import Final

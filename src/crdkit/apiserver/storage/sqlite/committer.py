@@ -4,16 +4,13 @@ The thread does only the database work. Preparing writes and delivering their re
 where the Python objects involved are already in the CPU cache.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sqlite3
 import threading
 from collections.abc import Callable
 from pathlib import Path
 from queue import SimpleQueue
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.storage.sqlite import queries

@@ -12,9 +12,7 @@ import time
 from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, cast
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Final, cast, override
 
 from crdkit.apiserver.storage.errors import Corrupted, StorageClosed, StorageError
 from crdkit.apiserver.storage.expiry import Expirer, TimeToLive

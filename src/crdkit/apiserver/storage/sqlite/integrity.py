@@ -1,7 +1,5 @@
 """An interruptible integrity check of the database file."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 import threading

@@ -5,8 +5,6 @@ is not newer than N. Each row's ``previous`` column has the revision of the row 
 which tells compaction which rows to delete.
 """
 
-from __future__ import annotations
-
 import gc
 import sqlite3
 import time
@@ -123,7 +121,7 @@ def _initial_checksum(key: bytes, value: bytes, deleted: bool) -> int | None:
     try:
         key.decode()
         is_intact = deleted or "name" in json.decode(value)["metadata"]
-    except (json.JsonError, UnicodeError, KeyError, TypeError):
+    except json.JsonError, UnicodeError, KeyError, TypeError:
         return None
     return _checksum(key, value) if is_intact else None
 

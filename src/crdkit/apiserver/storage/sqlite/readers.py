@@ -1,21 +1,17 @@
 """A thread pool that runs SQLite queries off the event loop, each against a consistent snapshot."""
 
-from __future__ import annotations
-
 import asyncio
 import sqlite3
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from queue import Empty, SimpleQueue
-from typing import Final, TypeVar
+from typing import Final
 
 from crdkit.apiserver.storage.errors import StorageClosed
 from crdkit.apiserver.storage.sqlite.connections import connect, translated
 
 THREADS: Final = 2
-
-T = TypeVar("T")
 
 
 class Readers:
@@ -27,13 +23,13 @@ class Readers:
         self._idle: SimpleQueue[sqlite3.Connection] = SimpleQueue()
         self._closed = False
 
-    async def run(self, read: Callable[[sqlite3.Connection], T]) -> T:
+    async def run[T](self, read: Callable[[sqlite3.Connection], T]) -> T:
         """Call ``read`` in a thread, inside one read transaction."""
         if self._closed:
             raise StorageClosed
         return await asyncio.get_running_loop().run_in_executor(self._threads, self._read, read)
 
-    def _read(self, read: Callable[[sqlite3.Connection], T]) -> T:
+    def _read[T](self, read: Callable[[sqlite3.Connection], T]) -> T:
         with translated(self._path):
             connection = self._connection()
             try:

@@ -15,8 +15,6 @@ The values that are offered for a fact must cover every real object, or the proo
 value is harmless. Expressions are *terms*, the nested tuples that `crdkit.checkers.cel_terms` describes.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Callable, Iterable, Sequence

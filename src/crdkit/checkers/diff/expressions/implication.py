@@ -15,8 +15,6 @@ only make the proof fail. So a rule may be harmless although no proof is found.
 Expressions are *terms*, the nested tuples that `crdkit.checkers.cel_terms` describes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import product
 from typing import Any, Final

@@ -9,8 +9,6 @@ Kubernetes uses Go's RE2 syntax, but the patterns are read with Python's parser.
 differently is not compared, and neither is a pattern with flags, word boundaries or non-ASCII characters.
 """
 
-from __future__ import annotations
-
 import functools
 import importlib
 import re
@@ -64,7 +62,7 @@ def check_inclusion(old: str, new: str, *, negate: bool = False, min_length: int
     """
     try:
         old_machine, new_machine = _Automaton(old), _Automaton(new)
-    except (_Unsupported, re.error, OverflowError, RecursionError):
+    except _Unsupported, re.error, OverflowError, RecursionError:
         return Inclusion(False)
     # Characters that are in the same character classes behave alike, so one of each group is enough.
     classes = {characters for automaton in (old_machine, new_machine) for characters, _ in automaton.moves.values()}

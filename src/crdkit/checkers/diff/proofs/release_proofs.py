@@ -5,8 +5,6 @@ steps that the API server would take, and returns a `Proof`, or None if the exam
 for one version of one CRD, and generates its objects.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import Final
 

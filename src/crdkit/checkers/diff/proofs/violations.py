@@ -7,11 +7,9 @@ The results are only candidates: a later edit can undo an earlier edit, so calle
 only bound the time. Expressions are *terms*, the nested tuples that `crdkit.checkers.cel_terms` describes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import islice
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT
@@ -33,7 +31,7 @@ _MAX_ITEMS: Final = 100
 _REPAIR_ATTEMPTS: Final = 100
 """How many small changes are tried to make the parent of an edited field valid again."""
 
-_Values: TypeAlias = dict[Term, Json]
+type _Values = dict[Term, Json]
 """The value of each variable of a rule: ``self``, ``oldSelf`` and those of loops."""
 
 

@@ -6,8 +6,6 @@ which is fast. It then puts the few promising values in whole objects, and write
 limits below only bound the time: a change without a proof is reported as undecided.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import chain, islice, product
 from typing import Final

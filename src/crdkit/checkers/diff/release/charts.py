@@ -10,8 +10,6 @@ A release consists of the rendered templates that are not hooks. An upgrade has 
 It ignores all other hooks and the ``crds`` directory. The delete policy of a hook never applies to a CRD.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import PurePosixPath
 from typing import Final

@@ -7,8 +7,6 @@ that stays, and `mismatches` checks that the versions still fit each other.
 A `Sampler` stands for one version of one CRD, and has that version's schema as ``root``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Final
 

@@ -4,8 +4,6 @@ Such a CRD was usually created through ``apiextensions.k8s.io/v1beta1``. It may 
 ``spec.preserveUnknownFields: true`` by default, which turns pruning off for all its objects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

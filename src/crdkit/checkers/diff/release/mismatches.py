@@ -9,8 +9,6 @@ Even an unserved version matters while the managedFields of an object name it, b
 object to each of those versions. A `Sampler` stands for one version of one CRD, and has its schema as ``root``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple

@@ -5,8 +5,6 @@
 A `Sampler` stands for one version of one CRD: it has the schema as ``root``, and generates and writes objects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -4,8 +4,6 @@ A *place* is a field that changed. For example, if a CRD uses one Go type in ten
 gives ten changes with the same message. The report shows them as one entry with ten places and one example.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Turns the results of ``crdkit diff`` into findings, for baselines and the formats that all checkers share."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase

@@ -4,8 +4,6 @@ A *place* is a field that changed. An *entry* is one item of the report, and com
 same verdict and message.
 """
 
-from __future__ import annotations
-
 import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -7,8 +7,6 @@ difference that is not known to be safe gets a `Probe`, which guides the search 
 The *junctors* are allOf, anyOf, oneOf and not, and their subschemas are *branches*.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import math

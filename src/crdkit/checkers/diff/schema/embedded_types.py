@@ -5,8 +5,6 @@ k8s.io/api. The report then notes that the change *follows* that type. The verdi
 affected all the same. `samples.built_in_types` recognizes a built-in type, called a *struct*, by its fields.
 """
 
-from __future__ import annotations
-
 from crdkit.checkers.diff.changes import Aspect, Difference
 from crdkit.checkers.samples.built_in_types import Struct, conforms, has_default_of, recognize, structs_at
 from crdkit.checkers.samples.nodes import Node

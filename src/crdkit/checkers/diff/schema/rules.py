@@ -8,8 +8,6 @@ A *transition rule* uses ``oldSelf``, and runs only on updates unless it sets ``
 its entry in ``x-kubernetes-validations``, and its ``term`` is the parsed expression.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import product

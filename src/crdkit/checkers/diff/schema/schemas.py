@@ -10,8 +10,6 @@ validation may see another value or type than before, for the same request. A ne
 fields of the same name, but only so that fewer changes count as safe.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import field, replace
 from typing import Final

@@ -3,8 +3,6 @@
 `Build` itself is for objects that need no program. The packages `helm` and `kustomize` each have a subclass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path

@@ -4,8 +4,6 @@ The input files of test and template tools look like manifests, but are often in
 such as a Fleet Bundle deploy further objects, which crdkit cannot render.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -3,8 +3,6 @@
 `has_objects` examines the files that were skipped, which are reported as not checked only if they have an object.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable

@@ -5,8 +5,6 @@ The input may be untrusted, and can make either program read files or open conne
 make an exact key for the cache.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil
@@ -14,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import field
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
@@ -67,7 +65,7 @@ class WorkspacePath(NamedTuple):
     prefix: str = ""
 
 
-Argument: TypeAlias = str | WorkspacePath
+type Argument = str | WorkspacePath
 
 
 @record(kw_only=True)

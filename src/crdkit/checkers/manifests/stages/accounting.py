@@ -1,7 +1,5 @@
 """Collects the results of all builds, and gives a reason for each file that none of them has used."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

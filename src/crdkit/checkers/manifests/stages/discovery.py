@@ -1,7 +1,5 @@
 """Finds the Helm charts, kustomizations and plain manifests among the files of a tree, and returns their builds."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from crdkit.checkers.manifests import files

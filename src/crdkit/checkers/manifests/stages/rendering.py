@@ -3,8 +3,6 @@
 It also records in the tree's coverage which files each build has used.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

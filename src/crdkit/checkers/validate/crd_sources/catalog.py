@@ -1,7 +1,5 @@
 """Looks up CRDs and JSON Schemas by a path or URL template, and caches what it downloads."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection, Mapping

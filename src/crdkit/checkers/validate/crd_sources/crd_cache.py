@@ -1,7 +1,5 @@
 """Keeps validated CRDs in the user's cache directory, because large CRDs are slow to prepare."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Callable, Iterable

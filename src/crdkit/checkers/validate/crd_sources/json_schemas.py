@@ -4,8 +4,6 @@ Such a schema was generated from one version of a CRD. It does not state the kin
 rules and defaults, so the objects that it validates count as checked only in part.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

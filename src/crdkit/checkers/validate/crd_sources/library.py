@@ -4,8 +4,6 @@ A collection can have hundreds of large CRDs, of which the input uses a few. Par
 validation. So their text is searched for groups and kinds, and only the matching documents are parsed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

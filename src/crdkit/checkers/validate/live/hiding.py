@@ -5,8 +5,6 @@ never gets a value that the input does not have already. A stand-in differs from
 one does, which is all that an immutable Secret or a conflict between field managers depends on.
 """
 
-from __future__ import annotations
-
 import base64
 import secrets
 from collections.abc import Sequence

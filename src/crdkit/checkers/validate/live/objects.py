@@ -1,7 +1,5 @@
 """Reads from a cluster the objects that some manifests would update, and the objects that would affect them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from http import HTTPStatus
 from typing import Final

@@ -1,7 +1,5 @@
 """Adjusts the ResourceQuotas of a live cluster to what a deployment would find."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apimachinery.meta.version import KubeVersion

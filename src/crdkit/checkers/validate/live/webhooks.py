@@ -1,7 +1,5 @@
 """Finds which of a cluster's webhooks may get an object. crdkit cannot call those, so their verdict is unknown."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds the objects that need something which a live cluster lacks: a Namespace, a ServiceAccount or a version."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from crdkit.apimachinery.meta.grouping import grouped

@@ -1,7 +1,5 @@
 """Finds the objects that are defined twice, and the custom resources that are installed before their CRDs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import PurePath
 

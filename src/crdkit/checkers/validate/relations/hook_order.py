@@ -5,11 +5,9 @@ Helm waits for a hook that is a Job or a Pod, so such a hook never gets an objec
 release does not define is assumed to exist.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.grouping import grouped
@@ -27,7 +25,7 @@ from crdkit.checkers.validate.plan import Role, Step
 from crdkit.checkers.validate.relations import pod_needs
 from crdkit.checkers.validate.schedules import Creation, Phase
 
-Exists: TypeAlias = Callable[[Document], bool]
+type Exists = Callable[[Document], bool]
 """Returns whether the server on which a release is installed already has the object of a manifest."""
 
 

@@ -1,7 +1,5 @@
 """Lists the objects without which a pod cannot start. The pod need not be valid."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds the Helm releases that a live cluster cannot record. Helm stores its record before a chart's objects."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from crdkit.apimachinery.meta.grouping import grouped

@@ -8,11 +8,9 @@ field extends their paths. The result errs on the side of reading: a value that 
 read with all its fields.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, Wildcard
 from crdkit.cel import ast, macros
@@ -27,8 +25,8 @@ class _Reference(NamedTuple):
     depth: int = 0
 
 
-_References: TypeAlias = frozenset[_Reference]
-_Scope: TypeAlias = Mapping[str, _References]
+type _References = frozenset[_Reference]
+type _Scope = Mapping[str, _References]
 
 _NOTHING: Final[_References] = frozenset()
 _NAMESPACE: Final = frozenset({_Reference(METADATA / "namespace")})

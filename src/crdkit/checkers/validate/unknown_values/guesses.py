@@ -9,8 +9,6 @@ other guesses. The guesses do not come from `samples`, because they must fit the
 kinds have their constraints in code rather than in a schema.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace

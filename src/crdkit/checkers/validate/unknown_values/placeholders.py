@@ -1,7 +1,5 @@
 """Validates objects in which some values are unknown: hidden secrets, or variables without a value."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Finds the values in a manifest that stand for a secret: SOPS has encrypted them, or a renderer has masked them."""
 
-from __future__ import annotations
-
 import base64
 import re
 from typing import Final

@@ -1,7 +1,5 @@
 """Reads a CRD and lists its objects for a migration, and checks each response. Nothing here writes."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from http import HTTPStatus

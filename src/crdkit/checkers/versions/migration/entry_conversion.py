@@ -5,8 +5,6 @@ those of that version, so changing only its ``apiVersion`` is right only if no f
 decides whether the paths can stay, or whether dry runs (`probes`) must find out where each field has gone.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Collection, Sequence
 from functools import cache, cached_property, partial

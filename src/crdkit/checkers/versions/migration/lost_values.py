@@ -5,8 +5,6 @@ object is stored therefore shows what would be left of the object. Each differen
 unless it is expected: a default of the new version, an annotation that the webhook maintains, or a zero that Go omits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ Each entry names the version in which its fields were written. Once that version
 apply fails for the object (https://github.com/kubernetes/kubernetes/issues/111937).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from crdkit.apimachinery.gocompat import json

@@ -5,8 +5,6 @@ example, the manager of an atomic list owns ``f:ports``, and the manager of a li
 inside it. Such paths differ even if the CRD has no webhook and no field has moved.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from crdkit.apiserver.managedfields.fieldpath import sets

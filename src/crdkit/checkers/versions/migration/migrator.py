@@ -10,15 +10,13 @@ from a later list. An error shows neither, not even a 404. See
 https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import field
 from functools import cached_property
 from http import HTTPStatus
-from typing import Final, TypeVar
+from typing import Final
 
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.records import record
@@ -44,8 +42,6 @@ from crdkit.checkers.versions.migration.crds import (
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter
 from crdkit.checkers.versions.migration.lost_values import Problem, find_changed_values, with_defaults, write_dry_run
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
-
-T = TypeVar("T")
 
 _THREADS: Final = 8
 """How many objects are handled at a time. It bounds the load on the API server and on the webhook."""
@@ -271,7 +267,7 @@ class Migration:
 
 
 @contextlib.contextmanager
-def _in_parallel(
+def _in_parallel[T](
     function: Callable[[ObjectReference], T], objects: Sequence[ObjectReference]
 ) -> Iterator[Iterator[tuple[ObjectReference, T]]]:
     """Provide each object with the result of ``function``. After an error or an interrupt, no further call starts."""

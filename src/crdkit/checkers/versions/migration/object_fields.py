@@ -5,8 +5,6 @@ A `Path` names a field as managedFields do, such as ``("f:spec", "f:ports", 'k:{
 value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 

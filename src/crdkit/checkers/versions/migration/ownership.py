@@ -10,8 +10,6 @@ v2. A dry run that changes ``spec.replicas`` conflicts with ``spec.size``. So ``
 reported, unless it is known to be empty. A new field that ends up without a manager is called *unowned*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from crdkit.apimachinery.meta.records import record

@@ -8,8 +8,6 @@ For example, applying another ``spec.replicas`` in v2 gives a conflict with the 
 shows that ``spec.replicas`` is converted to ``spec.size``.
 """
 
-from __future__ import annotations
-
 from http import HTTPStatus
 from itertools import islice
 from typing import Final, NamedTuple

@@ -8,11 +8,8 @@ A field is *granular* if its parts can have different managers. An *item* is a l
 *container* is a granular field that is no item, such as ``spec``.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Mapping
-from typing import TypeAlias
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.managedfields.entries import APPLY, ManagedFields, ManagerId, VersionedSet
@@ -22,7 +19,7 @@ from crdkit.apiserver.managedfields.typed.schema import Type
 from crdkit.checkers.versions.migration.object_fields import Field, contains, declared_type, enclosing_item
 from crdkit.checkers.versions.migration.probes import Effects, SourceField
 
-SourcesByPath: TypeAlias = dict[Path, set[SourceField]]
+type SourcesByPath = dict[Path, set[SourceField]]
 
 
 @record

@@ -6,8 +6,6 @@ fields of the managers in one version. Such an object can lack a required field 
 relies on that field crashes. This module lets the server's own `FieldManager` make those calls.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -4,8 +4,6 @@ Each case is yielded as a function that generates a small object, or returns Non
 conversion fails for that object, the test makes the generator avoid the cause, and calls the function again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 

@@ -6,8 +6,6 @@ repeats a request, or sends a *variant* of the object in which one value is diff
 result. A *proof* is a problem with the smallest example object that still has it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

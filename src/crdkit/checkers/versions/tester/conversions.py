@@ -4,8 +4,6 @@ Every call of the test goes through `TimedConverter`, so this is the one place t
 only sometimes. It also records which failures are *crashes*, such as a Go panic, as opposed to orderly rejections.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from http import HTTPStatus
@@ -99,7 +97,7 @@ class TimedConverter:
                 return await self._call(obj, api_version)
             except ConversionFailed:
                 continue
-            except (OutOfTime, Unreachable):
+            except OutOfTime, Unreachable:
                 break  # The first failure must still be reported. The next call ends the test.
         return None
 

@@ -9,8 +9,6 @@ The test reads an object as that client would, which gives the *view*. It edits 
 and reports an old value that comes back only because of the annotation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

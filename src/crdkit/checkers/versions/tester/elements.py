@@ -4,8 +4,6 @@ A *path* is a place in one object, such as ``spec.ports[0].name``. A *field* is 
 for indexes and map keys, such as ``spec.ports[*].name``. A `Node` is the schema of a field.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

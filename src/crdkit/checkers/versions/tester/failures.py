@@ -9,8 +9,6 @@ A failure for a *made-up* value, which neither the schema nor a user's object na
 duration. Any other failure is the error ``conversion-fails``.
 """
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject

@@ -9,14 +9,10 @@ A value that makes the conversion fail would hide every other problem of the obj
 is explained, the value is therefore *avoided* in all further objects.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from random import Random
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject

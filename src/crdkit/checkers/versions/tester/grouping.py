@@ -9,8 +9,6 @@ To do that, each small group gets some *cause keys*, and the groups that share a
 object, a list or a map in which every tested field is lost. It counts as one field of its parent.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ The custom resources in the manifests become samples for the test of their CRD. 
 can call real webhooks, gives each finding a file and a line, and applies ``--ignore-field`` and the baseline.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import os
@@ -13,7 +11,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
@@ -43,8 +41,6 @@ _LISTED_FIELDS: Final = 10
 """How many fields the hint about unexercised fields names, to keep it short."""
 _READING_SECONDS: Final = 5.0
 """How long after the time limit the input may still be validated, so that a short limit gives a report."""
-
-_Item = TypeVar("_Item")
 
 
 class Settings(NamedTuple):
@@ -208,7 +204,7 @@ class Results:
         )
 
 
-def _not_accepted(items: list[_Item], is_accepted: list[bool]) -> list[_Item]:
+def _not_accepted[Item](items: list[Item], is_accepted: list[bool]) -> list[Item]:
     return [item for item, accepted in zip(items, is_accepted, strict=True) if not accepted]
 
 

@@ -5,8 +5,6 @@ value was only added, may mean the same, is in a deprecated field, or is content
 which preserves unknown fields.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apiextensions.crd.model import CRDVersion

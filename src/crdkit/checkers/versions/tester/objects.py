@@ -5,13 +5,9 @@ module makes those decisions at random, as a `Style` says, with the values that 
 each object respect the known `unions`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from random import Random
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject

@@ -4,10 +4,8 @@ A `Problem` is what went wrong with one object. A `Proof` adds an example object
 client reproduces the problem on a cluster. Each proof that is reported becomes a finding.
 """
 
-from __future__ import annotations
-
 import enum
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Wildcard
 from crdkit.apimachinery.meta.records import record
@@ -191,7 +189,7 @@ class Step:
         return f"{_STEP_TEXTS[self.action].format(self.version)} {self.detail}".rstrip()
 
 
-Key: TypeAlias = tuple[ProblemType, FieldPath, str]
+type Key = tuple[ProblemType, FieldPath, str]
 """The rule, field and message that identify a `Problem`."""
 
 

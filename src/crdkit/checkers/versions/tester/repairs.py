@@ -8,8 +8,6 @@ The conversion's error messages are compared with each other, to notice that one
 Their words decide nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

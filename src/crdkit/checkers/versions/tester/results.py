@@ -4,8 +4,6 @@
 `grouping` gives the findings that are probably fixed together the same *cause*, and `one_per_cause` merges them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import field, replace
 from typing import NamedTuple

@@ -7,11 +7,9 @@ moved to another field, or if the example sets two members of a union or needs a
 never apply to a *sample*, which is one of the user's objects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
@@ -68,8 +66,6 @@ _MAX_FAILURES_WITHOUT_RESULT: Final = 30
 
 It saves the time for the other round trips. The report then has the error that no object came back.
 """
-
-_Item = TypeVar("_Item")
 
 
 def count_steps(root: Node) -> int:
@@ -251,7 +247,7 @@ class RoundTripTest:
             if paths.get(obj, element.path) is not ABSENT:
                 self.returned.add(element.field)
 
-    def _track(self, items: Iterable[_Item]) -> Iterator[_Item]:
+    def _track[Item](self, items: Iterable[Item]) -> Iterator[Item]:
         """Yield the items, and advance the progress after each."""
         for item in items:
             yield item

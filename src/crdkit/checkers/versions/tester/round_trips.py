@@ -5,8 +5,6 @@ client would read it after one of the conversions. This module also validates th
 and says which requests make a real server take the same round trip.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import field
 from itertools import pairwise

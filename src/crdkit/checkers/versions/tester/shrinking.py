@@ -1,9 +1,6 @@
 """Reduces a custom resource that shows a problem to a smallest object that still shows the problem."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TypeAlias
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, PathStep
@@ -13,7 +10,7 @@ from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 
-Condition: TypeAlias = Callable[[JsonObject], Awaitable[bool]]
+type Condition = Callable[[JsonObject], Awaitable[bool]]
 """Says whether an object is valid and shows the problem."""
 
 

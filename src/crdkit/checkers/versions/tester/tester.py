@@ -5,8 +5,6 @@ A round trip is the versions that an object goes through, such as v1, v2 and v1 
 says that the test is incomplete, so that a test that has checked nothing cannot pass.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

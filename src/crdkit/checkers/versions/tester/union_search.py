@@ -10,11 +10,9 @@ kept a member with one value of the selector, and has dropped that member with a
 A union without a selector is found later, from a loss: a field is lost only if a *rival* beside it is set too.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
@@ -40,7 +38,7 @@ A member is dropped with nearly every value that does not select it, so a few ar
 large enum.
 """
 
-_Selects: TypeAlias = dict[str, list[str]]
+type _Selects = dict[str, list[str]]
 """The fields that each value of a selector names."""
 
 

@@ -9,8 +9,6 @@ An object that sets a member which it does not select is never sent. An *incompl
 without ``git``, is sent: its conversion must not fail, but may lose values. `union_search` finds the unions.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from random import Random

@@ -1,7 +1,5 @@
 """Upgrades the v1beta1 CRDs in a file, leaving the text of every other document unchanged. The result is UTF-8."""
 
-from __future__ import annotations
-
 import io
 import json as standard_json
 import re

@@ -1,7 +1,5 @@
 """Rewrites v1beta1 CRD schemas into the structural form that v1 requires, for example by adding missing types."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, Final
 

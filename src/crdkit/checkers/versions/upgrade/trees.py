@@ -4,8 +4,6 @@ The YAML has not been validated, so a value of the wrong type is skipped here, a
 ruamel.yaml keeps the comments of a mapping or a list in its attribute ``ca``, as nested lists of tokens by key.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Rewrites one CRD from v1beta1 to v1 in a ruamel.yaml tree, preserving comments and key order."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any, Final
 

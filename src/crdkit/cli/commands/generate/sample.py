@@ -1,7 +1,5 @@
 """``crdkit generate sample``: generate valid custom resources from CRDs."""
 
-from __future__ import annotations
-
 import json
 import sys
 

@@ -1,7 +1,5 @@
 """``crdkit generate schema``: export JSON Schemas for editors."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

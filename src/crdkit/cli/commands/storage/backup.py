@@ -1,7 +1,5 @@
 """``crdkit storage backup``: write a snapshot of all objects to a file."""
 
-from __future__ import annotations
-
 import asyncio
 import tempfile
 from collections.abc import Iterator

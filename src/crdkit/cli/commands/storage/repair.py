@@ -1,7 +1,5 @@
 """``crdkit storage repair``: remove corrupt objects from a SQLite store."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

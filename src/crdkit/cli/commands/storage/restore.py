@@ -1,7 +1,5 @@
 """``crdkit storage restore``: load a backup into a data directory or etcd."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

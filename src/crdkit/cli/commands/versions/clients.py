@@ -1,7 +1,5 @@
 """``crdkit versions clients``: show which clients use each version of a CRD."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from pathlib import Path
 from typing import Final

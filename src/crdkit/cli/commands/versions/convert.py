@@ -1,7 +1,5 @@
 """``crdkit versions convert``: convert custom resources to another version."""
 
-from __future__ import annotations
-
 import sys
 
 import click

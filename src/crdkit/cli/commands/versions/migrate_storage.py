@@ -1,7 +1,5 @@
 """``crdkit versions migrate-storage``: rewrite the custom resources of a cluster in their storage version."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from functools import partial

@@ -1,7 +1,5 @@
 """``crdkit versions test``: test the conversion between the versions of CRDs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/.
 """
 
-from __future__ import annotations
-
 import asyncio
 import string
 from collections.abc import Awaitable, Callable, Sequence

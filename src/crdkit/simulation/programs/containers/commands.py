@@ -1,7 +1,5 @@
 """Runs a command in a container, and connects its standard streams to those of an exec session."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from contextlib import ExitStack, suppress

@@ -1,7 +1,5 @@
 """`ProgramContainer`, which decides the state of a container from the runs of its program."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from crdkit.simulation.kubelet.containers import Container, State, WaitingReason, new_image_message, stopping_message

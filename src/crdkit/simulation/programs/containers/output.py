@@ -1,7 +1,5 @@
 """Keeps the output of programs, within limits."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections import deque

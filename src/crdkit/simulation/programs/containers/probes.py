@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/configuration/liveness-readiness-startup-probes/.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import suppress

@@ -5,8 +5,6 @@ hooks and grace period all take time, and overlap. So they run in background tas
 attributes of a `Process`, and call ``on_change`` to ask the kubelet for another pass.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

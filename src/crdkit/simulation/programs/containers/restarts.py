@@ -1,7 +1,5 @@
 """Decides when the program of a container is restarted."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.simulation.kubelet.containers import back_off

@@ -1,7 +1,5 @@
 """`DnsServer`, the cluster's DNS server, which programs reach over UDP and TCP."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Responds to a DNS query (RFC 1035) from the records of a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

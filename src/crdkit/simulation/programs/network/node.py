@@ -3,8 +3,6 @@
 Linux routes the traffic between pods. Every other address belongs to the Node, where crdkit listens and relays.
 """
 
-from __future__ import annotations
-
 import asyncio
 import tempfile
 from collections.abc import Awaitable, Callable

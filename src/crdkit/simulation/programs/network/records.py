@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Address
 from typing import Final, NamedTuple

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/#pod-dns-config.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path

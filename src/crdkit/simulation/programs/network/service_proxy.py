@@ -1,14 +1,10 @@
 """`ServiceProxy`, which gives Services their addresses in the network between programs, as kube-proxy does."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Iterator
 from functools import partial
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import labels_of

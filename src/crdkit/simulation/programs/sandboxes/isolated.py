@@ -1,7 +1,5 @@
 """`IsolatedSandbox`, which gives a pod its own network, and each of its containers its own mounts and processes."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re
@@ -9,9 +7,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver import directories

@@ -1,7 +1,5 @@
 """Decides where a container sees its volumes, and which of the machine's files must stay visible."""
 
-from __future__ import annotations
-
 import os
 import re
 import site

@@ -1,7 +1,5 @@
 """`SandboxPool`, which holds the sandboxes of all pods, and decides which class of sandbox this machine supports."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import tempfile
@@ -17,7 +15,6 @@ from crdkit.simulation.programs.options import Isolation, Programs
 from crdkit.simulation.programs.sandboxes.isolated import IsolatedSandbox
 from crdkit.simulation.programs.sandboxes.sandbox import Sandbox
 from crdkit.simulation.programs.sandboxes.shared import Machine, SharedSandbox
-from crdkit.simulation.programs.sandboxes.volumes import remove
 
 logger = logging.getLogger(__name__)
 
@@ -61,7 +58,7 @@ class SandboxPool:
         """Kill all programs, and remove their networks and files."""
         await asyncio.gather(*(sandbox.close() for sandbox in self.open.values()))
         await self.node.close()
-        await asyncio.to_thread(remove, self._temporary)
+        await asyncio.to_thread(self._temporary.cleanup)
 
     def get(self, key: str) -> Sandbox | None:
         """Return the sandbox of a pod, even if it has been closed."""

@@ -1,7 +1,5 @@
 """`Sandbox`, the base class of the surroundings in which the programs of one pod run."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import tempfile
@@ -19,7 +17,7 @@ from crdkit.simulation.programs.containers.process import Launch, Process
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
 from crdkit.simulation.programs.sandboxes.security import Owners, context_of
 from crdkit.simulation.programs.sandboxes.variables import Sources, expand
-from crdkit.simulation.programs.sandboxes.volumes import PodVolumes, remove
+from crdkit.simulation.programs.sandboxes.volumes import PodVolumes
 from crdkit.simulation.supervision.network import LOOPBACK, Network, Streams
 from crdkit.simulation.supervision.runtime import RunningContainer
 from crdkit.simulation.supervision.specs import Mount
@@ -148,7 +146,7 @@ class Sandbox(ABC):
         for process in self.running():
             await asyncio.shield(process.finished)
         await self._machine.close()
-        await asyncio.to_thread(remove, self._temporary)
+        await asyncio.to_thread(self._temporary.cleanup)
         self.volumes = PodVolumes(self.directory / "volumes")  # This frees the contents of the files.
 
 

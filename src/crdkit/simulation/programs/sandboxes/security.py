@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/tasks/configure-pod-container/security-context/.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """`SharedSandbox`, in which programs share the machine's network and files, because there are no user namespaces."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re
@@ -11,9 +9,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from io import FileIO
 from pathlib import Path
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.kubeconfig import encode_kubeconfig

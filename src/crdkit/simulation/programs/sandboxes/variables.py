@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/tasks/inject-data-application/define-interdependent-environment-variables/.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import site

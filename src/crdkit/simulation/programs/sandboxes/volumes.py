@@ -1,7 +1,5 @@
 """Keeps the volumes of a pod in temporary directories."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil
@@ -11,7 +9,7 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.status import StatusError
@@ -30,9 +28,9 @@ class File(NamedTuple):
     user: int | None = None
 
 
-Files: TypeAlias = dict[str, File]
+type Files = dict[str, File]
 """The files in a volume, by relative path."""
-RequestToken: TypeAlias = Callable[[list[str], int], Awaitable[str]]
+type RequestToken = Callable[[list[str], int], Awaitable[str]]
 """Returns a ServiceAccount token for a pod, given its audiences and its lifetime in seconds."""
 
 PROJECTED: Final = ("secret", "configMap", "downwardAPI", "projected")
@@ -184,7 +182,7 @@ def write(directory: Path, files: Files, group: int | None = None) -> None:
             Path(parent).chmod(0o755)
         if group is not None:
             _share_with_group(version, group, is_read_only=True)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         shutil.rmtree(version)
         raise
     (directory / "..new").symlink_to(version.name)
@@ -220,18 +218,6 @@ def _share_with_group(directory: Path, group: int, *, is_read_only: bool) -> Non
                 mode |= stat.S_ISGID | 0o110
             shutil.chown(path, group=group)
             path.chmod(mode | access)
-
-
-def remove(temporary: tempfile.TemporaryDirectory[str]) -> None:
-    """Delete a directory with volumes, after their programs have exited."""
-    # Before Python 3.11.8 and 3.12.2, cleanup changes the mode of a link's target if it may not delete the link.
-    for parent, names, _ in os.walk(temporary.name):
-        for name in names:
-            directory = Path(parent, name)
-            with suppress(OSError):  # What cannot be deleted stays.
-                if not directory.is_symlink():
-                    directory.chmod(0o700)
-    temporary.cleanup()
 
 
 def inside(directory: Path, name: str) -> Path:

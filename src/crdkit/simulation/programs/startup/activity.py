@@ -1,7 +1,5 @@
 """Notices whether programs are still doing their start-up work, by their requests and their use of the CPU."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Collects the evidence for why a program does not work: what it has tried to reach, and where it listens."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -3,8 +3,6 @@
 The programs are killed by a reset. Their successors would otherwise wait until those locks expire.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

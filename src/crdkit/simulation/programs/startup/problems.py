@@ -1,7 +1,5 @@
 """Finds what keeps the pods with programs from being ready, with the cause, the remedy, and how long to wait."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Waits until programs are ready for a command or a test, or until it is clear that they will not be."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Collection, Iterator

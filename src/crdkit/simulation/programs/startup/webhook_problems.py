@@ -1,7 +1,5 @@
 """Finds the webhooks and the aggregated APIs that programs serve, and that would not yet work."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from typing import Final, NamedTuple

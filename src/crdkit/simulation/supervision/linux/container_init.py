@@ -5,8 +5,6 @@ The supervisor is process 1 of a PID namespace around that one, so the container
 See pid_namespaces(7). A container that shares the PID namespace of another has neither of those two namespaces.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os
@@ -57,7 +55,7 @@ def run(
     if pid_namespace is None:
         namespaces.unshare(Namespace.PID)
     else:
-        namespaces.enter(pid_namespace)
+        os.setns(pid_namespace)
     _detach_from_machine(output, keep=[control.fileno(), user_namespace])
     program = _start_program(spec, user_namespace)
     try:
@@ -103,7 +101,7 @@ def _start_program(spec: ContainerSpec, user_namespace: int) -> _Program:
             raise OSError("the container has been killed before its start")
         processes, mounts, host_name, ipc = descriptors
         for namespace in (user_namespace, mounts, host_name, ipc):
-            namespaces.enter(namespace)
+            os.setns(namespace)
         os.chdir(spec.working_directory)
         users.drop_privileges(spec.identity)
         messages.send(ours, {})
@@ -125,7 +123,7 @@ def _become_program(spec: ContainerSpec, user_namespace: int, supervisor: socket
         os.setsid()
         _enter_file_tree(spec, user_namespace)
         _forbid_imports()
-        namespaces.enter(user_namespace)
+        os.setns(user_namespace)
         # Linux locks the mounts that are copied to another user namespace, so no capability can make them writable.
         namespaces.unshare(Namespace.MOUNT | Namespace.HOSTNAME | Namespace.IPC)
         socket.sethostname(spec.hostname)

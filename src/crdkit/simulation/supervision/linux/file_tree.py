@@ -6,8 +6,6 @@ possible, a directory is either read-only or a mirror: a new directory in memory
 No mount point is created on the machine. Each directory on the way to one is a mirror, an overlay or a volume.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import os

@@ -5,8 +5,6 @@ the interpreter, on the mount from which the helper was started. See CVE-2019-57
 since many interpreters find their libraries relative to their own path.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

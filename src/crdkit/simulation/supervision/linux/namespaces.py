@@ -1,9 +1,7 @@
-"""The Linux system calls for namespaces, mounts and capabilities, which Python 3.11 lacks.
+"""The Linux system calls for namespaces, mounts and capabilities.
 
 Each function raises `OSError`. See namespaces(7), user_namespaces(7) and mount(2).
 """
-
-from __future__ import annotations
 
 import ctypes
 import errno
@@ -68,18 +66,15 @@ def unshare(namespaces: Namespace) -> None:
     """Move this process into new namespaces. Unless it is root, it gets a user namespace too, with the same IDs."""
     user = os.getuid()
     group = os.getgid()
-    if _LIBC.unshare(int(namespaces)):
-        _check(_LIBC.unshare(int(namespaces | Namespace.USER)))
+    try:
+        os.unshare(namespaces)
+    except OSError:
+        os.unshare(namespaces | Namespace.USER)
         Path("/proc/self/setgroups").write_text("deny", encoding="ascii")
         Path("/proc/self/uid_map").write_text(f"{user} {user} 1", encoding="ascii")
         Path("/proc/self/gid_map").write_text(f"{group} {group} 1", encoding="ascii")
     if Namespace.MOUNT in namespaces:
         change_mount(Path("/"), MountFlag.RECURSIVE | MountFlag.SLAVE)  # New mounts must not reach the machine.
-
-
-def enter(descriptor: int) -> None:
-    """Move this process into the namespace that an open file refers to."""
-    _check(_LIBC.setns(descriptor, 0))
 
 
 def join(pid: int) -> None:
@@ -88,7 +83,7 @@ def join(pid: int) -> None:
         path = Path(f"/proc/{pid}/ns/{name}")
         if not path.samefile(f"/proc/self/ns/{name}"):
             with path.open("rb") as namespace:
-                enter(namespace.fileno())
+                os.setns(namespace)
 
 
 def send_signal(process: int, number: int) -> None:

@@ -3,8 +3,6 @@
 See rtnetlink(7).
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import struct

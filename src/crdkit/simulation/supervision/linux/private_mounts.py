@@ -1,7 +1,5 @@
 """Mounts files over others for this process and its descendants, and changes as little else as possible for them."""
 
-from __future__ import annotations
-
 import glob
 import os
 import re
@@ -98,7 +96,7 @@ def _enter_namespace_with_all_users() -> None:
     from crdkit.simulation.supervision.linux import users  # noqa: PLC0415 (start-up time)
 
     with users.new_user_namespace(os.getuid(), os.getgid()) as directory, (directory / "user").open("rb") as namespace:
-        namespaces.enter(namespace.fileno())
+        os.setns(namespace.fileno())
     with suppress(ChildProcessError):  # SIGCHLD is ignored.
         os.waitpid(int(directory.parent.name), 0)
 

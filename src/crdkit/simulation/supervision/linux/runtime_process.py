@@ -3,8 +3,6 @@
 Each request comes with a channel for its responses, so that crdkit can have several under way.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -96,11 +94,11 @@ class _Node:
     def _visiting(self, network: int | None = None) -> Iterator[None]:
         """Enter the network with an open descriptor, if one is given, and return to the Node's after the block."""
         if network is not None:
-            namespaces.enter(network)
+            os.setns(network)
         try:
             yield
         finally:
-            namespaces.enter(self._network)
+            os.setns(self._network)
 
     def _create_pod_network(self, address: str, shared_memory: Path, responses: socket.socket) -> None:
         prepare = partial(_mount_shared_memory, shared_memory)
@@ -157,8 +155,8 @@ def _start_container(control: socket.socket, attached: list[int], target_ids: li
             pid_namespace, target_users = target_namespaces
             existing[tuple(target_ids)] = target_users  # A process can trace only those in its own user namespace.
         user_namespace = _user_namespace_for(spec.identity, existing)
-        namespaces.enter(network)
-        namespaces.enter(mounts)
+        os.setns(network)
+        os.setns(mounts)
         namespaces.unshare(Namespace.MOUNT)
         if pid_namespace is None:
             namespaces.unshare(Namespace.PID)

@@ -4,8 +4,6 @@ Without root, a user namespace has only one user and one group. An overlay canno
 its upper layer, so every write below it fails with EOVERFLOW, unless the upper layer has that directory from the start.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import stat

@@ -4,8 +4,6 @@ The machine's files take the place of an image, so a program must be able to use
 namespace it can, and its capabilities have no effect on the machine. See user_namespaces(7).
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

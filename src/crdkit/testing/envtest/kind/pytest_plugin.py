@@ -3,8 +3,6 @@
 A copy of this file lies beside the stand-in. A suite's own interpreter imports that, so it must not import crdkit.
 """
 
-from __future__ import annotations
-
 import shutil
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Ambiguous CIDRs cause warnings until strict validation rejects them."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.paths import ROOT

@@ -1,7 +1,5 @@
 """Updates, deletion and table rows of Pods."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 import pytest

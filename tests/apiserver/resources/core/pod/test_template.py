@@ -1,7 +1,5 @@
 """Defaults, gated fields, validation and warnings of pod specs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Cluster IPs and node ports are unique, and are free again exactly when no stored Service has them."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

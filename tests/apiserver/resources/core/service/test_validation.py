@@ -1,7 +1,5 @@
 """Validation of Services."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.apiserver.registry import Api, Json

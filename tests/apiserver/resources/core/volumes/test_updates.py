@@ -1,7 +1,5 @@
 """Which fields of PersistentVolumes and their claims can change."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,7 +1,5 @@
 """A chart sees the APIs that the cluster serves, and none of the others that Helm knows."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

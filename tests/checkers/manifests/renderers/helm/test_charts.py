@@ -1,7 +1,5 @@
 """Charts and dependencies from the checkout and from repositories."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """Rendering Helm charts."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Finding the files in the flags for Helm."""
 
-from __future__ import annotations
-
 import pytest
 
 from crdkit.checkers.manifests.renderers.helm.flags import Flags, separate

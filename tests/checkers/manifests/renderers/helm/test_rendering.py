@@ -1,7 +1,5 @@
 """Which failures of Helm are errors, and what a chart sees of the cluster."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

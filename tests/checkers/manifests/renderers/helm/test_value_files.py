@@ -1,7 +1,5 @@
 """A value file means what it means to Helm."""
 
-from __future__ import annotations
-
 import pickle
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Building kustomizations, and attributing the objects to their files."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Downloading the remote bases and files of kustomizations."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import threading

@@ -1,7 +1,5 @@
 """Kustomizations that generate the templates of a chart."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.checkers.repository import config_map, obj, write

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/security/pod-security-standards/.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Final, NamedTuple

@@ -1,10 +1,6 @@
 """The PodSecurity admission plugin, which applies the Pod Security level that a namespace's labels select."""
 
-from __future__ import annotations
-
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.offload import run_by_size

@@ -1,7 +1,5 @@
 """The Pod Security policies that the labels of a namespace select."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Helpers for Pod Security checks: they find securityContext settings in a pod and word the violation messages."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sized
 from typing import NamedTuple
 

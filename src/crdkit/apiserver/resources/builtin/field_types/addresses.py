@@ -3,8 +3,6 @@
 KEP-4858 defines how to treat ambiguous addresses, such as ``010.0.0.1``, which some programs read as octal.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from ipaddress import IPv4Address, IPv6Address, ip_address

@@ -3,8 +3,6 @@
 KEP-4858 defines how to treat ambiguous ones, such as ``10.0.0.1/8``, which could mean a network or one host.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface

@@ -1,7 +1,5 @@
 """Defaults and validation of a PersistentVolumeClaim's spec, which StatefulSets and ephemeral volumes also embed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validation of the status conditions of built-in kinds."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

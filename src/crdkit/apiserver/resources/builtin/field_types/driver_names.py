@@ -1,7 +1,5 @@
 """The names of CSI and device drivers, as declarative validation checks them."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validation of node selectors, which pods and persistent volumes use for node affinity."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validation of IntOrString fields that hold a number of pods or a percentage, such as ``maxUnavailable``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Arithmetic and validation for ResourceLists, which are maps such as ``{"cpu": "100m", "memory": "1Gi"}``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from fractions import Fraction
 from typing import Final

@@ -1,7 +1,5 @@
 """Validation of the names of certificate signers, which CertificateSigningRequests and projected volumes have."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Copies a new Pod's AppArmor profiles between the deprecated annotations and the newer fields (KEP-24)."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.errors import field_warning
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, ROOT

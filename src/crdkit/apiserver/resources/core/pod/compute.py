@@ -1,7 +1,5 @@
 """The total requests and limits of a pod, and its quality of service class."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Helpers to read and set ``status.conditions`` on Pods and PodDisruptionBudgets."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import Json, JsonObject

@@ -1,7 +1,5 @@
 """Sets default values in pod specs. Some, such as requests copied from limits, apply to Pods but not to templates."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final

@@ -1,7 +1,5 @@
 """Removes the gated pod fields that take more with them than the field itself. The type tables mark all others."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.features import Feature

@@ -1,7 +1,5 @@
 """Warns when a configMap, secret, downwardAPI or projected volume would write two files to overlapping paths."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,11 +1,7 @@
 """The entry point for Pods (core/v1), which ties together their defaults, validation, warnings and subresources."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.errors import FieldError, field_warning

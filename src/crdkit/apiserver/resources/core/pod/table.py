@@ -1,7 +1,5 @@
 """The columns of ``kubectl get pods``, of which Ready, Status and Restarts summarize the container statuses."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Feature gates and validation for the pod templates in Deployments, Jobs and other workloads."""
 
-from __future__ import annotations
-
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject

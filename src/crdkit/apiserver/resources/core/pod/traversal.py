@@ -1,7 +1,5 @@
 """Iteration over the parts of a pod spec, with their field paths."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Warnings about deprecated or ineffective settings in Pods and templates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -3,8 +3,6 @@
 As in Kubernetes, the limits are read from the quota's ``status.hard``, not from ``spec.hard``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

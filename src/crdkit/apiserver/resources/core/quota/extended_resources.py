@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/policy/resource-quotas/.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

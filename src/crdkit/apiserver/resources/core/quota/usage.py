@@ -3,8 +3,6 @@
 In this module, ``resource`` is an API resource with its group, such as ``pods`` or ``jobs.batch``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 

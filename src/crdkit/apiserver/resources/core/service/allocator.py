@@ -11,8 +11,6 @@ therefore makes the previous holder check its pending writes again. Each server 
 position, so servers rarely want the same shard.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import secrets

@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/services-networking/cluster-ip-allocation/.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from ipaddress import IPv4Network, IPv6Network

@@ -1,7 +1,5 @@
 """Checks of ports, IPs and load balancer status that Services share with Endpoints, EndpointSlices and Ingresses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from ipaddress import ip_network
 from typing import Final

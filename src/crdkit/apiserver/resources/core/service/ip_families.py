@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The defaults of a ServiceSpec, and which of its fields apply to which type of Service."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject

@@ -1,11 +1,8 @@
 """The entry point for Services (core/v1), which ties together IP allocation, validation, warnings and columns."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterable, Iterator
-
-from typing_extensions import override
+from typing import override
 
 from crdkit.apimachinery.meta.errors import FieldError, field_warning, warning_about
 from crdkit.apimachinery.meta.features import Feature

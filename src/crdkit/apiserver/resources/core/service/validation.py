@@ -1,7 +1,5 @@
 """Validation of a Service whose cluster IPs, IP families and node ports have been assigned."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

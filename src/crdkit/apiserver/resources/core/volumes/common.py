@@ -1,7 +1,5 @@
 """The rules and table columns that PersistentVolumes and their claims share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,12 +1,8 @@
 """Defaults, validation, warnings and table columns for PersistentVolumes (core/v1)."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import FieldError, field_warning

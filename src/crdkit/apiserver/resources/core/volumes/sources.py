@@ -3,8 +3,6 @@
 Most checks are shared with pod volumes. The main difference is that Secret references here also have a namespace.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

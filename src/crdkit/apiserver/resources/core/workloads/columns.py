@@ -1,7 +1,5 @@
 """The table columns that workloads share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

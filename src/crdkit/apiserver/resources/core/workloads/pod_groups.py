@@ -1,7 +1,5 @@
 """Validation of the annotations by which a parent controller assigns a workload's pods to a group of a Workload."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

@@ -1,11 +1,7 @@
 """The base class for the defaults and validation of kinds with a pod template, such as Deployment and Job."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.errors import FieldError, field_warning

@@ -1,7 +1,5 @@
 """Checks of the selectors, templates and replica counts of workloads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -5,8 +5,6 @@ downloaded. The modules `failures` and `rendering` run variants to decide whethe
 rendered object, is certain or may be due to such an input.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
@@ -130,7 +128,7 @@ def edited(content: bytes, edit: Callable[..., Json]) -> bytes:
     """Apply ``edit`` to the mapping in a YAML or JSON file, and return JSON. A malformed file is returned unchanged."""
     try:
         value = json.decode(content) if content.startswith(b'{"') else yaml.read(content, strict_merges=False).value
-    except (yaml.YamlError, json.JsonError):
+    except yaml.YamlError, json.JsonError:
         return content
     return json.encode(edit(value or {})) if isinstance(value, dict | None) else content
 

@@ -1,12 +1,8 @@
 """Plans the build of a chart with one set of value files, and attributes each rendered object to its template."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import ClassVar
-
-from typing_extensions import override
+from typing import ClassVar, override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import string_at

@@ -1,7 +1,5 @@
 """Decides which APIs a chart finds in ``.Capabilities.APIVersions``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache, partial

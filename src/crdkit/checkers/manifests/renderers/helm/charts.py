@@ -16,7 +16,7 @@ import zlib
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -31,7 +31,7 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 if TYPE_CHECKING:
     from pathspec import GitIgnoreSpec
 
-Package: TypeAlias = dict[str, bytes]
+type Package = dict[str, bytes]
 """The files of a chart and its dependencies, by their paths."""
 VALUES: Final = "values.yaml"
 _API_NAME: Final = re.compile(rb'"([a-z0-9-]++(?>\.[a-z0-9-]++)++/v[0-9][\w/]*+)')

@@ -1,7 +1,5 @@
 """Finds the charts in the input and the files that belong to them, and plans a build for each set of value files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from contextlib import suppress

@@ -3,8 +3,6 @@
 crdkit reads no password. If the user has added a repository to Helm, it is passed by name, so that Helm logs in.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re
@@ -159,7 +157,7 @@ class _Download:
                 output = self._helm("search", "repo", f"--version={version}", "--output=json")
                 return all(entry["name"] != self._chart for entry in json.decode(output))
             self._helm("show", "chart", *self._arguments(">=0.0.0-0"))
-        except (DocumentError, json.JsonError):
+        except DocumentError, json.JsonError:
             return False
         try:  # The registry has another version. Asking again rules out a short outage.
             self._helm("show", "chart", *self._arguments(version))

@@ -5,14 +5,10 @@ problems: its schema violations, or else its whole message. It is an error if on
 alternative. Helm's messages are compared with each other, and not interpreted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from typing import Any, Final, NamedTuple
-
-from typing_extensions import override
+from typing import Any, Final, NamedTuple, override
 
 from crdkit.checkers.manifests.documents import Document, ProgramError
 from crdkit.checkers.manifests.renderers.build import CertainFailure

@@ -1,7 +1,5 @@
 """Parses the flags of ``--helm-option``. The files that they name must be copied, since Helm runs in a sandbox."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

@@ -5,8 +5,6 @@ and would hide that. So the calls of ``lookup`` are rewritten to read a table of
 This is done only if the installed CRDs are known (`ReadOptions.installed_crds`).
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Sequence

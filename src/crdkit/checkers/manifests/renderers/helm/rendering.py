@@ -4,8 +4,6 @@ The first run has the known inputs. If it fails, runs with other guesses for the
 whether the failure is certain. Further runs add the objects that depend on optional APIs, and those of an upgrade.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace

@@ -1,7 +1,5 @@
 """Makes each ``values.schema.json`` of a chart self-contained, so that Helm reads no other file and no URL."""
 
-from __future__ import annotations
-
 import os
 import re
 from typing import Final
@@ -128,7 +126,7 @@ class _Bundler:
                 raise KeyError(fragment)
             for token in split_pointer(unquote(fragment)):
                 part = part[int(token) if isinstance(part, list) else token]
-        except (LookupError, TypeError, ValueError):
+        except LookupError, TypeError, ValueError:
             self.unavailable.append(Unchecked(Reason.DOWNLOAD_FAILED, f"{url}#{fragment}", "no such part was found"))
             return {}
         return part

@@ -1,7 +1,5 @@
 """Runs ``helm template`` on a chart in memory, and finds the template that each rendered object comes from."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import os

@@ -4,8 +4,6 @@
 well as the defaults, and the other commands use only the defaults.
 """
 
-from __future__ import annotations
-
 import glob
 import itertools
 import os

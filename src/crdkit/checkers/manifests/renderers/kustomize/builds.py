@@ -5,17 +5,13 @@ kustomize is run on a *wrapper*, a kustomization that includes the user's and tu
 annotation is removed again, and the object is matched with a manifest in the file that it named.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import ClassVar, Final
-
-from typing_extensions import override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.records import record

@@ -3,8 +3,6 @@
 A file below a kustomization that nothing refers to is skipped if it is a patch, and otherwise read as a plain manifest.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import field, replace

@@ -3,8 +3,6 @@
 kustomize passes the fields of an entry to Helm as they are, so they could be flags that read files or run programs.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@ The caller must check ``--allow-remote``.
 See https://github.com/kubernetes-sigs/kustomize/blob/master/examples/remoteBuild.md for the forms of a URL.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import posixpath

@@ -7,8 +7,6 @@ The copy is the workspace, and a file's place is the path at which kustomize loo
 A plugin is an entry of ``generators``, ``transformers`` or ``validators``, and its settings are its configuration.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable
@@ -307,7 +305,7 @@ def is_inline(reference: str) -> bool:
         return False
     try:
         return any(isinstance(yaml.read(text).value, dict | list) for text, _ in documents.split(reference.encode()))
-    except (yaml.YamlError, DocumentError):
+    except yaml.YamlError, DocumentError:
         return False
 
 

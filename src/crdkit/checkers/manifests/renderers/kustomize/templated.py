@@ -4,8 +4,6 @@ Such a kustomization puts text such as ``{{ .Release.Name }}`` into the metadata
 get errors at its own file, which lacks that text.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

@@ -3,8 +3,6 @@
 kustomize has no network there. So URLs and charts in the copy are replaced with local paths, or else removed.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import zlib

@@ -1,7 +1,5 @@
 """The status, resize, ephemeralcontainers, binding and eviction subresources of Pods."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Code shared by the binding and eviction subresources."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable
 

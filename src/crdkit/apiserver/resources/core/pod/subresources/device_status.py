@@ -1,7 +1,5 @@
 """Validation of what a pod's status says about its devices: their claims, and their health in each container."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

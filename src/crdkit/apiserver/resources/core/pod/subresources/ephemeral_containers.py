@@ -1,11 +1,7 @@
 """The pods/ephemeralcontainers subresource, which ``kubectl debug`` uses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors

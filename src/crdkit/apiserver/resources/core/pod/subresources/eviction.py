@@ -3,8 +3,6 @@
 See https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json

@@ -1,11 +1,7 @@
 """The pods/resize subresource, which changes the CPU and memory of a running pod (KEP-1287)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError

@@ -1,7 +1,5 @@
 """Validation of the pod annotations that Kubernetes interprets, such as seccomp, AppArmor and deletion cost."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Validation of the clusterTrustBundle (KEP-3257) and podCertificate (KEP-4317) sources of projected volumes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Helpers shared by the pod validation modules: common checks, and the context object that every check receives."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import field

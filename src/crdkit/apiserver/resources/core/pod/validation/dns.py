@@ -1,7 +1,5 @@
 """Validation of a pod's DNS settings and hostname."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Validation of environment variables and of references to the downward API."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import partial

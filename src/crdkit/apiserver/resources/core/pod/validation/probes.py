@@ -1,7 +1,5 @@
 """Validation of probes and lifecycle hooks."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

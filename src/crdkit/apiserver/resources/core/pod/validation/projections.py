@@ -1,7 +1,5 @@
 """Validation of the volumes that project API data into files: secret, configMap, downwardAPI and projected."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validation of the requests, limits and resource claims of containers and pods."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import partial

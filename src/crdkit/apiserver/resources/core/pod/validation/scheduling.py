@@ -1,7 +1,5 @@
 """Validation of affinity, tolerations and topology spread constraints."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

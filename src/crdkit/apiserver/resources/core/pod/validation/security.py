@@ -1,7 +1,5 @@
 """Validation of security contexts and host namespaces."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Combines the checks of individual fields into the validation of a whole Pod or pod template."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validation of each type of pod volume, such as hostPath, nfs and csi. PersistentVolumes reuse many of the checks."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from typing import Final

@@ -1,7 +1,5 @@
 """Validation of a pod's volumes, and of the mounts and devices through which containers use them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

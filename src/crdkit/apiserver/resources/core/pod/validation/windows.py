@@ -1,7 +1,5 @@
 """Validation of Windows options, and of the fields that depend on a pod's operating system."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final
