@@ -1,4 +1,7 @@
-"""Passes what pytest is about to print to `plugin_output`, which is imported only if there may be a server."""
+"""Passes what pytest is about to print to `plugin_output`, which is imported only if there may be a server.
+
+PYTEST_DONT_REWRITE, or pytest 8 warns in an editable installation that `plugin` has already imported this module.
+"""
 
 import sys
 import warnings
