@@ -71,7 +71,7 @@ def test_rejections_are_counted_together_only_if_they_have_the_same_fields(trace
         trace.request(time / 10, "update", 409, "operator", attempted=[{"path": path, "new": 1}])
     trace.poll(1, 5)
     assert details(trace)[1:3] == [
-        "rejected with 409: status.phase = 1 (update by operator, 2 times)",
+        "rejected with 409: status.phase = 1 (update by operator, 2 times in all)",
         "rejected with 409: status.url = 1 (update by operator)",
     ]
 
@@ -82,7 +82,7 @@ def test_writes_that_change_nothing_are_counted_and_are_writes(trace: SectionBui
         trace.request(time, "patch", client="operator", emptyPatch=True)
     trace.poll(1, 5)
     assert details(trace)[1:] == [
-        "changed nothing, since the patch was empty (patch by operator, 2 times)",
+        "changed nothing, since the patch was empty (patch by operator, 2 times in all)",
         "The object did not change during the wait. No watch received the last change.",
     ]
 

@@ -5,7 +5,6 @@ from typing import Any
 import pytest
 
 from crdkit.testing.traces import summary
-from crdkit.testing.traces.facts import LINE_LENGTH
 from tests.support.testing.sections import SectionBuilder
 
 
@@ -116,11 +115,11 @@ def test_lost_update_comes_before_the_conflicts_that_were_retried(trace: Section
 
 def test_rejections_that_differ_in_a_name_a_time_or_a_value_are_one_line(trace: SectionBuilder) -> None:
     for number in range(20):
-        message = f'Kite "k{number}" is invalid: labels: Invalid value: "10:{number}" since 12:00:{number}Z {"x" * 400}'
+        message = f'Kite "k{number}" is invalid: labels: Invalid value: "10:{number}" since 12:00:{number}Z {"x" * 800}'
         trace.request(number, "update", 422, name=f"k{number}", message=message)
     (line,) = facts(trace)
     assert line.startswith("422 update kites.example.com default/k19 and 19 more by suite, 20 times: labels: Invalid")
-    assert len(line) < LINE_LENGTH
+    assert len(line) < summary.MAX_LINE_LENGTH
 
 
 def test_provoked_rejections_leave_room_for_that_of_another_client(trace: SectionBuilder) -> None:
@@ -129,7 +128,7 @@ def test_provoked_rejections_leave_room_for_that_of_another_client(trace: Sectio
         trace.request(number, "create", 422, message="x" * number)
     lines = facts(trace)
     assert lines[1].endswith("by operator: the cause")
-    assert lines[-1] == "Left out: facts of lower rank, which the trace has (28)."
+    assert lines[-1] == "Left out: other facts, which the trace has (28)."
 
 
 def test_routine_is_counted_beside_a_wait_and_shown_without_one(trace: SectionBuilder) -> None:
@@ -137,7 +136,7 @@ def test_routine_is_counted_beside_a_wait_and_shown_without_one(trace: SectionBu
     trace.write(0.1, {}, name="b")
     assert facts(trace) == ["404 get Kite default/b by operator: operator created it later, at T"]
     trace.poll(1, 5)
-    assert trace.summary()[-1] == "Left out: facts of lower rank, which the trace has (1)."
+    assert trace.summary()[-1] == "Left out: other facts, which the trace has (1)."
 
 
 def test_updates_that_have_ended_are_given_with_their_times(trace: SectionBuilder) -> None:
@@ -188,6 +187,25 @@ def test_what_is_not_simulated_is_one_line_unless_it_concerns_the_wait(trace: Se
     assert facts(trace) == ["Kite default/a: own", "Not simulated (1 of 2): Kite default/b: first"]
 
 
+@pytest.mark.parametrize(
+    ("code", "message"),
+    [
+        (
+            422,
+            """metadata.labels: Invalid value: "red!": a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')""",
+        ),
+        (
+            500,
+            'Internal error occurred: failed calling webhook "vkite-v1.kb.io": failed to call webhook: Post "https://kite-webhook-service.kite-system.svc:443/validate-example-com-v1-kite?timeout=10s": dial tcp 127.0.0.1:9443: connect: connection refused (no webhook server is running on port 9443: start your manager with TMPDIR=/tmp/crdkit-xki7oek7/webhooks)',
+        ),
+    ],
+)
+def test_ordinary_message_of_a_rejection_is_shown_whole(trace: SectionBuilder, code: int, message: str) -> None:
+    trace.request(0, "create", code, name="a", message=message)
+    (line,) = facts(trace)
+    assert line.endswith(message)
+
+
 def test_longest_summary_fits(trace: SectionBuilder) -> None:
     for name in "abc":
         for number in range(8):
@@ -195,11 +213,11 @@ def test_longest_summary_fits(trace: SectionBuilder) -> None:
         trace.poll(1, 5, name=name)
     for number in range(1, 40):
         trace.request(2, "create", 422, name="a", message="x" * 10 * number)
-    trace.add("note", 2, category="crash", message="crashed", details=["y" * 300] * 20)
+    trace.add("note", 2, category="crash", message="crashed", details=["y" * 900] * 20)
     trace.add("note", 2, category="assumption", message="assumed")
     lines = summary.render(summary.summarize([trace.build()]), ["Log: a", "Trace: b"])
     assert len(lines) < summary.MAX_LINES
-    assert max(map(len, lines)) <= LINE_LENGTH
+    assert max(map(len, lines)) <= summary.MAX_LINE_LENGTH
 
 
 def test_forbidden_request_is_not_said_to_stay_so_if_its_success_may_be_missing() -> None:

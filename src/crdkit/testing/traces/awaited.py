@@ -230,7 +230,8 @@ def _describe_write(write: _Write, subject: str, skipped: int = 0) -> str:
     repeats = ""
     if isinstance(line, Request):
         action += " with an unknown name" if line.verb == "create" and not line.name else ""
-        repeats = times(write.lines)
+        # Other writes may lie between them.
+        repeats = times(write.lines) + (" in all" if len(write.lines) > 1 else "")
     tail = f" ({action} by {program_of(line)}{repeats})"
     return f"{clock(line.time)} {head}{_effect(line, TEXT_LENGTH - len(head) - len(tail))}{tail}"
 

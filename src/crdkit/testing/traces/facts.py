@@ -9,10 +9,8 @@ from typing import Final, NamedTuple
 from crdkit.apiserver.trace.lines import MAX_SECONDS, Line, Request
 
 SERVICE_ACCOUNT: Final = "system:serviceaccount:"
-LINE_LENGTH: Final = 200
-"""The limit on a line of a summary, which is two lines of a terminal."""
-TEXT_LENGTH: Final = LINE_LENGTH - len("    12:00:00.000 ")
-"""The number of characters in a line after its indentation and its time."""
+TEXT_LENGTH: Final = 200 - len("    12:00:00.000 ")
+"""The room for a list of fields in a line of a summary: two lines of a terminal, less the indentation and the time."""
 _MAX_NAMES: Final = 3
 _VALUE: Final = re.compile(r"(?<!\w)'[^']*+'|(?<![\w.:+-])(?:\d|[a-z]*+-[a-z-]*+\d|[a-f0]{7})[\w.:+-]*+")
 """Matches a text in single quotes, a number, a time, a hash, and a name such as ``web-x0``, but no field's path."""

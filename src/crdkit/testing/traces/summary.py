@@ -15,7 +15,6 @@ from crdkit.checkers.public import escaping
 from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
 from crdkit.testing.traces.controllers import NO_COLLECTOR, NOT_SIMULATED
 from crdkit.testing.traces.facts import (
-    LINE_LENGTH,
     SERVICE_ACCOUNT,
     Fact,
     Finding,
@@ -31,6 +30,8 @@ from crdkit.testing.traces.waits import Period
 
 TITLE: Final = "what the API server saw"
 MAX_LINES: Final = 30
+MAX_LINE_LENGTH: Final = 600
+"""Enough for a whole validation error or failed webhook call, which has its cause in the middle."""
 _MAX_WAITS: Final = 3
 _MIN_SHARE_OF_LONGEST: Final = 0.25
 _LEAD_SECONDS: Final = 0.5
@@ -232,7 +233,7 @@ def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
             if shown:
                 lines += [f"{topic.heading}:", *_with_output(shown, max_lines - len(shown))]
             if len(shown) < len(topic.facts):
-                omissions.append(f"facts of lower rank, which the trace has ({len(topic.facts) - len(shown):,})")
+                omissions.append(f"other facts, which the trace has ({len(topic.facts) - len(shown):,})")
         else:
             others = f" (1 of {len(topic.facts):,})" if len(topic.facts) > 1 else ""
             lines.append(f"{topic.heading}{others}: {topic.facts[0].text}")
@@ -254,10 +255,10 @@ def _with_output(facts: Sequence[Fact], max_lines: int) -> Iterator[str]:
 def _fitted(line: str) -> str:
     """Escape a line, and shorten it near its end. An error message ends with its cause."""
     text = escaping.terminal(line, whole=True)
-    if len(text) <= LINE_LENGTH:
+    if len(text) <= MAX_LINE_LENGTH:
         return text
-    tail = LINE_LENGTH * 2 // 5
-    return f"{text[: LINE_LENGTH - tail - 5]} ... {text[-tail:]}"
+    tail = MAX_LINE_LENGTH * 2 // 5
+    return f"{text[: MAX_LINE_LENGTH - tail - 5]} ... {text[-tail:]}"
 
 
 class Caveat(NamedTuple):
