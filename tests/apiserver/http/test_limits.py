@@ -89,7 +89,7 @@ def test_endless_input_closes_the_connection(client: Client, start: bytes, repea
 
 
 def test_pipeline_is_served_up_to_the_limit(client: Client) -> None:
-    client.send(b"GET /healthz HTTP/1.1\r\n\r\n" * 100)
+    client.send(b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n" * 100)
     for _ in range(protocol.MAX_PIPELINED_REQUESTS):
         assert client.read_response() == (200, b"ok")
     assert client.is_closed()
@@ -143,7 +143,7 @@ def test_disconnect_frees_the_connection_and_its_watch(server: Server, reset: bo
     gc.disable()  # full collections are rare in the server, so reference counting has to suffice
     try:
         with Client(server) as client:
-            watch = f"GET {CONFIG_MAPS}?watch=1 HTTP/1.1\r\nAuthorization: Bearer {server.token}\r\n\r\n"
+            watch = f"GET {CONFIG_MAPS}?watch=1 HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {server.token}\r\n\r\n"
             client.send(watch.encode() * requests)
             assert client.read_head()[0] == 200
             connection = weakref.ref(*state.connections)

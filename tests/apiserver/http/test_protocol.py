@@ -250,6 +250,6 @@ def test_absolute_form_target(client: Client) -> None:
 
 
 def test_request_before_a_malformed_one_is_served(client: Client) -> None:
-    client.send(b"GET /healthz HTTP/1.1\r\n\r\nFETCH\0")
+    client.send(b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\nFETCH\0")
     assert client.read_response() == (200, b"ok")
     assert client.is_closed()

@@ -323,9 +323,10 @@ class HttpProtocol(HttpToolsProtocol):
         self._pending.append(self.cycle)
         self.used, self._in_headers, self._in_body = True, False, True
         self._budget, self._field_bytes = MAX_CHUNK_OVERHEAD, 0
+        # uvicorn would also close the connection after an Upgrade request with a body, which it cannot read.
+        self._keep_alive &= self.scope["http_version"] != "1.0" and self.parser.should_keep_alive()
         # If the response comes before the end of the body, stay open: closing would reset a client that is still
         # sending. The exception is a client that waits for "100 Continue", since it may never send the body.
-        self._keep_alive &= self.cycle.keep_alive and self.parser.should_keep_alive()
         self.cycle.keep_alive = not self.expect_100_continue
 
     @override
