@@ -10,8 +10,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <fabric8.version>8.0.0</fabric8.version>
-    <kube-api-test.version>7.6.1</kube-api-test.version>
+    <fabric8.version>7.6.1</fabric8.version>
     <junit.version>6.1.3</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
@@ -35,7 +34,7 @@
     <dependency>
       <groupId>io.fabric8</groupId>
       <artifactId>kube-api-test</artifactId>
-      <version>${kube-api-test.version}</version>
+      <version>${fabric8.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
