@@ -428,9 +428,9 @@ def test_a_proxy_gets_no_request_for_a_cluster(decoy: Decoy, tmp_path: Path) -> 
 
 
 def test_an_old_pytest_fails_only_the_tests_that_use_crdkit(tmp_path: Path) -> None:
-    """These are the versions of Debian 12. Installing them needs a package index."""
+    """pytest 7 allows a pluggy that is too old for crdkit. Installing them needs a package index."""
     install = [sys.executable, "-m", "pip", "install", "--quiet", "--target", tmp_path / ".old"]
-    subprocess.run([*install, "pytest==7.2.1", "pluggy==1.0.0"], check=True, capture_output=True)
+    subprocess.run([*install, "pytest==7.4.4", "pluggy==1.0.0"], check=True, capture_output=True)
     (tmp_path / "test_it.py").write_text("def test_plain(): pass\ndef test_server(apiserver): pass")
     variables = {"PYTHONPATH": str(tmp_path / ".old"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
     output = run_pytest(tmp_path, "-p", "crdkit", **variables).stdout

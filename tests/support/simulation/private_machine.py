@@ -58,7 +58,8 @@ def _set_up() -> None:
 
     assert os.getpid() == 1
     os.umask(0o022)
-    needed = [Path(path).resolve() for path in (_ROOT, sys.prefix, sys.base_prefix)]
+    named = [Path(path) for path in (_ROOT, sys.prefix, sys.base_prefix)]
+    needed = [*named, *map(Path.resolve, named)]  # A version in pyenv's directory can be a link.
     closed = {parent for path in needed for parent in (path, *path.parents) if not parent.stat().st_mode & stat.S_IXOTH}
     for directory in sorted({FILES.parent, *closed}):
         _replace_with_open_directory(directory, needed)
