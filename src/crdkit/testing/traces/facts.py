@@ -10,7 +10,7 @@ from crdkit.apiserver.trace.lines import MAX_SECONDS, Line, Request
 
 SERVICE_ACCOUNT: Final = "system:serviceaccount:"
 TEXT_LENGTH: Final = 200 - len("    12:00:00.000 ")
-"""The room for a list of fields in a line of a summary: two lines of a terminal, less the indentation and the time."""
+"""How many characters of a summary line may list fields: two terminal lines, without the indentation and the time."""
 _MAX_NAMES: Final = 3
 _VALUE: Final = re.compile(r"(?<!\w)'[^']*+'|(?<![\w.:+-])(?:\d|[a-z]*+-[a-z-]*+\d|[a-f0]{7})[\w.:+-]*+")
 """Matches a text in single quotes, a number, a time, a hash, and a name such as ``web-x0``, but no field's path."""
