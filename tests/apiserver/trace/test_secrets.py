@@ -45,6 +45,12 @@ def test_binary_value_is_found_in_base64() -> None:
     )
 
 
+@pytest.mark.parametrize("value", ['{"auths":{"registry":{"password":"adminpass"}}}', '{"user":"a???>>>","port":5432}'])
+def test_json_in_base64_has_the_placeholder_of_its_value(value: str) -> None:
+    redactor = known(value).redactor()
+    assert redactor.text(base64.b64encode(value.encode()).decode()) == redactor.text(value) != value
+
+
 def test_oldest_values_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(secrets, "MAX_BYTES", 50_000)
     values = known(*(f"value-{number}-x" for number in range(100)))

@@ -238,9 +238,10 @@ def _placeholder(value: bytes, has_digest: bool) -> str:
 def _hidden(groups: Sequence[_Group], style: _Style, text: str, *, keeps_lines: bool = False) -> str:
     """Return a text with one placeholder for each series of copies that overlap or touch."""
     data = text.encode(errors="replace")
-    found = [(start, end, data[start:end], False) for start, end in _credentials(data)]
-    for start, end, label, is_encoded in (copy for group in groups for copy in group.copies(data)):
-        found.append((start, end, label.data if label else data[start:end], is_encoded))
+    copies = (copy for group in groups for copy in group.copies(data))
+    found = [(start, end, label.data if label else data[start:end], encoded) for start, end, label, encoded in copies]
+    # Of equal spans, the first names the placeholder. JSON in base64 is a known value, though it looks like a token.
+    found += [(start, end, data[start:end], False) for start, end in _credentials(data)]
     if not found:
         return text
     spans: list[tuple[int, int, bytes, bool]] = []
