@@ -36,7 +36,7 @@ test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run 
 	$(MAKE) --no-print-directory --jobs=3 lint types test-quick
 
 test-quick: $(STAMP)
-	$(BIN)/$(MEASURE) $(PYTEST) -n 2 -m 'not slow' $(if $(COVERAGE),-p tests.immediate_coverage) --write-passed=$(PASSED)
+	$(BIN)/$(MEASURE) $(PYTEST) -n 2 -m 'not slow' --write-passed=$(PASSED)
 ifdef COVERAGE
 	@awk '$$1 == "(summary)" {share = $$4} END {print "The tests ran " share "% of the lines, and must run $(FLOOR)%."; exit share < $(FLOOR)}' '$(COVERAGE)'
 endif

@@ -11,8 +11,8 @@ MAX_DEPTH: Final = 1_024
 _FRAMES: Final = 12_000
 """The recursion limit, which allows about twelve Python frames per level of nesting.
 
-Calls between Python functions use no native stack, but generators and callbacks from C do. The smallest supported
-stack, the 2 MB of Python 3.11 on Windows, holds three generators or one callback for each level of nesting.
+Calls between Python functions use no native stack, but generators and callbacks from C do. The deepest value has to
+fit in a stack of 2 MB, which holds about three generators or one callback for each level of nesting.
 """
 
 
