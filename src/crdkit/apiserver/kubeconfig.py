@@ -12,7 +12,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.apiserver.http.tls import KeyPair
-from crdkit.system import own_files
+from crdkit.system import lookup, own_files
 
 _SECTIONS: Final = ("clusters", "users", "contexts")
 _KEYS: Final = frozenset(["apiVersion", "kind", "preferences", "current-context", "extensions", *_SECTIONS])
@@ -82,7 +82,7 @@ def merged(path: Path, new: JsonObject) -> JsonObject:
 
     Raises `OSError` or `ValueError`.
     """
-    data = path.read_bytes() if path.exists() else b""
+    data = path.read_bytes() if lookup.may_exist(path) else b""
     if not data.strip():
         return new
     if data.startswith(b"{"):

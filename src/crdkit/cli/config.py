@@ -10,6 +10,7 @@ from crdkit.apimachinery.gocompat.yaml.dialect import COLON_ADVICE
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, Config, as_list, read_config
 from crdkit.cli import options
+from crdkit.system import lookup
 
 _COMMAND_LINE_ONLY: Final = (
     "using",
@@ -49,7 +50,7 @@ def _disable(ctx: click.Context, _param: click.Parameter, disabled: bool) -> Non
 
 
 def _set_defaults(ctx: click.Context, _param: click.Parameter, path: Path | None) -> None:
-    if path is None and (ctx.meta.get(_DISABLED) or not CONFIG_FILE.exists()):
+    if path is None and (ctx.meta.get(_DISABLED) or not lookup.may_exist(CONFIG_FILE)):
         return
     path = path or CONFIG_FILE
     try:

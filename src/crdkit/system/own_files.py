@@ -188,7 +188,7 @@ def below(directory: Path, name: str) -> Path:
     if Path(name).anchor or ".." in parts:
         raise OSError(errno.EINVAL, f"it is not in {directory}", name)
     for length in range(1, len(parts)):
-        if os.path.islink(parent := directory.joinpath(*parts[:length])):  # noqa: PTH114
+        if (parent := directory.joinpath(*parts[:length])).is_symlink():
             raise FileExistsError(
                 errno.EEXIST, f"{parent} is a link, which crdkit does not follow", str(directory / name)
             )

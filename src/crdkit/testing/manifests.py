@@ -9,6 +9,7 @@ from typing import Any
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.public import Document, NoInput, escaping, hooks, load, options, parse
+from crdkit.system import lookup
 from crdkit.testing.errors import ManifestError
 
 type Manifest = str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]
@@ -51,7 +52,7 @@ def read_options(kube: KubeVersion, overrides: Mapping[str, Any]) -> options.Rea
     if unknown := overrides.keys() - set(options.SHARED_KEYS):
         raise ManifestError(f"unknown option {min(unknown)!r}")
     try:
-        config = options.read_config(options.CONFIG_FILE).values if options.CONFIG_FILE.exists() else {}
+        config = options.read_config(options.CONFIG_FILE).values if lookup.may_exist(options.CONFIG_FILE) else {}
         reading = options.ReadOptions.from_config(config | dict(overrides), kube)
     except ValueError as error:
         raise ManifestError(f"{options.CONFIG_FILE}: {error}") from None

@@ -9,6 +9,7 @@ from crdkit.apimachinery.gocompat.json import JsonError
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.observability.log_writer import rotated_path
+from crdkit.system import lookup
 
 
 @record(frozen=False)
@@ -37,7 +38,7 @@ class UsageReport(NamedTuple):
 def read_audit_log(log: Path) -> Iterator[bytes]:
     """Yield the lines of a log, starting with its rotated file if there is one. Raises `OSError`."""
     for path in (rotated_path(log), log):
-        if path == log or path.exists():
+        if path == log or lookup.may_exist(path):
             with path.open("rb") as file:
                 yield from file
 

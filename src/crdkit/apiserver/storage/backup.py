@@ -17,7 +17,7 @@ from crdkit.apiserver.storage.errors import Corrupted, StorageError
 from crdkit.apiserver.storage.lock import DirectoryLock
 from crdkit.apiserver.storage.sqlite import connections, queries
 from crdkit.apiserver.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision
-from crdkit.system import SYSTEM, own_files
+from crdkit.system import SYSTEM, lookup, own_files
 
 REVISION_BUMP: Final = 1_000_000
 """A restored store skips this many revisions, so that every client gets 410 and lists again."""
@@ -44,7 +44,7 @@ class NotEmpty(StorageError):
 def back_up_directory(directory: Path, file: Path) -> int:
     """Copy a SQLite store, which may be in use, to ``file`` and return the object count. Raises `StorageError`."""
     source = directory / connections.NAME
-    if not source.exists():
+    if not lookup.may_exist(source):
         raise StorageError(f"there is no store in {directory}")
     with _opened(source) as connection:
         queries.check_is_store(connection, source)
@@ -223,7 +223,7 @@ def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
     `StorageError`.
     """
     path = directory / connections.NAME
-    if not path.exists():
+    if not lookup.may_exist(path):
         raise StorageError(f"there is no store in {directory}")
     with _locked(directory), connections.translated(path):
         with contextlib.closing(connections.create(path)) as connection:
@@ -286,7 +286,7 @@ def _created(path: Path) -> Iterator[sqlite3.Connection]:
 @contextlib.contextmanager
 def _opened_backup(file: Path) -> Iterator[sqlite3.Connection]:
     """Open and verify a backup. Raises `StorageError`."""
-    if not file.is_file():
+    if not lookup.may_be_file(file):
         raise StorageError(f"{file} does not exist")
     with _opened(file) as connection:
         if not _is_backup(connection, file):

@@ -104,7 +104,7 @@ class Cache:
         except NoInput as error:
             if missing_ok and isinstance(error, sources.NotFound):
                 content = b""
-            elif files.is_file(path):
+            elif path.is_file():
                 return path.read_bytes()
             else:
                 raise

@@ -28,7 +28,7 @@ class ExclusionMatcher(NamedTuple):
         if self.spec is None or path == self.base or (self.inside and not path.is_relative_to(self.inside)):
             return False
         name = _relative(path, self.base)
-        if os.path.isdir(path):  # noqa: PTH112 (tolerates long names)
+        if path.is_dir():
             name += "/"
         return self.spec.match_file(name)
 

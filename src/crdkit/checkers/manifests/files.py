@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 from crdkit.checkers.manifests.documents import STDIN, NoInput
 from crdkit.checkers.manifests.exclusions import ExclusionMatcher, Exclusions
 from crdkit.checkers.report.unchecked import NOT_YAML, Reason, Unchecked
+from crdkit.system import lookup
 
 SUFFIXES: Final = (".yaml", ".yml", ".json")
 CHART: Final = "Chart.yaml"
@@ -40,7 +41,7 @@ class Checkout(NamedTuple):
         directory = Path()
         for part in path.parts:
             directory /= part
-            if os.path.islink(directory):  # noqa: PTH114 (tolerates long names)
+            if directory.is_symlink():
                 is_local = directory.is_relative_to(working_directory)
                 if root or (is_local and not real(directory).is_relative_to(working_directory)):
                     break  # A committed link may lead to another repository.
@@ -158,6 +159,8 @@ class Listing:
                 self._add_directory(path, scope)
             else:
                 self._add_file(path, scope)
+        elif problem := lookup.problem(Path(path)):
+            raise NoInput(f"cannot read {path}: {problem}")
         elif matched := sorted(glob.glob(path, recursive=True)):  # noqa: PTH207 (Path.glob takes no absolute patterns)
             for entry in matched:
                 self._add_entry(Path(entry), self._scope(entry, path), is_matched=True)
@@ -184,6 +187,8 @@ class Listing:
         name = str(entry)
         if self._exclusions.patterns and scope.is_excluded(locate(entry)):
             self.skipped[name] = Unchecked(Reason.EXCLUDED)
+        elif problem := lookup.problem(entry):  # It may be a manifest, or a directory of them.
+            raise NoInput(f"cannot read {name}: {problem}")
         elif entry.is_dir() and (entry.is_symlink() or (is_matched and not scope.checkout.contains(entry))):
             self._links.append((name, scope))
         elif entry.is_dir():
@@ -262,11 +267,6 @@ def has_link(path: Path) -> bool:
     """Return whether a path, or any directory on the way to it, is a link."""
     full_path = path.absolute()
     return any(map(os.path.islink, (full_path, *full_path.parents)))
-
-
-def is_file(path: Path) -> bool:
-    """Return whether a path is a regular file. Unlike `Path.is_file`, this tolerates names that are too long."""
-    return os.path.isfile(path)  # noqa: PTH113
 
 
 def is_pipe(path: Path) -> bool:

@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.sandbox import processes, variables
 from crdkit.checkers.sandbox.processes import Command, ProcessError
+from crdkit.system import lookup
 
 LINK_MODE: Final = "120000"
 _SETTINGS: Final = (
@@ -78,11 +79,10 @@ class GitRepository:
     def run(self, *arguments: str) -> bytes:
         """Return the output of a git command that has no credentials and no network. Raises `GitError`."""
         marker = self.root / ".git"
-        try:
-            if not (marker.is_file() or (marker / "HEAD").is_file()):
-                raise NoRepository(f"{self.root} is not a git repository")
-        except OSError as error:
-            raise GitError(f"cannot read {marker}: {error.strerror}") from error
+        if not (marker.is_file() or (marker / "HEAD").is_file()):
+            if problem := lookup.problem(marker / "HEAD"):
+                raise GitError(f"cannot read {marker}: {problem}")
+            raise NoRepository(f"{self.root} is not a git repository")
         return self._start(["-C", str(self.root), *arguments], self._offline)
 
     def download(self, *arguments: str, stdin: bytes = b"", max_bytes: int = MAX_OUTPUT_BYTES) -> bytes:
@@ -177,7 +177,7 @@ class GitRepository:
         """Return whether the target of a path, or any link that the path names, could have been committed."""
         file = Path(self.root.anchor, path)
         places = [files.locate(step) for step in (file, *file.parents) if step.name != ".."]
-        places = [files.real(file), *(place for place in places if os.path.islink(place))]  # noqa: PTH114
+        places = [files.real(file), *(place for place in places if place.is_symlink())]
         return any(
             place.is_relative_to(root) and not files.is_in_git_directory(place.relative_to(root))
             for place in places

@@ -110,7 +110,7 @@ class Submodules(GitRepository):
         if len(bytes(directory)) > _MAX_DIRECTORY_BYTES:
             return False
         is_inside = files.Checkout(self.root, is_repository=True).contains(directory) and directory != self.root
-        return is_inside and files.real(directory) == directory and os.path.isdir(directory)  # noqa: PTH112
+        return is_inside and files.real(directory) == directory and directory.is_dir()
 
     def _advice(self, submodule: TreeEntry) -> str:
         """Return advice for the user on how to get the missing commit of a submodule."""
@@ -130,7 +130,7 @@ class _WorkingTree(GitRepository):
 
     def _recorded(self, directory: Path) -> dict[Path, str]:
         """Return the commit that the root or a submodule records for each of its submodules. Raises `GitError`."""
-        if not files.is_file(directory / ".gitmodules"):
+        if not (directory / ".gitmodules").is_file():
             return {}
         environment = self._offline | {"GIT_INDEX_FILE": str(_git_directory_of(directory) / "index")}
         output = self._start([f"--git-dir={self._git_directory}", "ls-files", "--stage", "-z"], environment)
@@ -173,7 +173,7 @@ def not_checked_out(listing: files.Listing, used: Collection[Path], notices: set
         checkouts.add(files.Checkout.around("."))  # A named path may be inside one of its submodules.
     empty: dict[Path, str] = {}
     for root in sorted(files.real(checkout.root) for checkout in checkouts if checkout.is_repository):
-        if not files.is_file(root / ".gitmodules"):
+        if not (root / ".gitmodules").is_file():
             continue
         try:
             empty |= _WorkingTree(root).empty_submodules(listing, used, notices)
@@ -192,7 +192,7 @@ def _is_empty(directory: Path, listing: files.Listing) -> bool:
 
 def _read(file: Path) -> str:
     """Return the start of one of git's own files, or "" if it is not a readable regular file."""
-    if files.is_file(file) and not file.is_symlink():
+    if file.is_file() and not file.is_symlink():
         with suppress(OSError), file.open("rb") as stream:
             return os.fsdecode(stream.read(_MAX_GIT_FILE_BYTES).replace(b"\0", b"?")).strip()
     return ""

@@ -18,6 +18,7 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.remote.kubeconfig import Cluster, ConfigError, Context, ExecPlugin, read_file
 from crdkit.checkers.sandbox import processes
 from crdkit.checkers.sandbox.processes import Command, ProcessError
+from crdkit.system import lookup
 
 _TOKEN_FILE_LIFETIME: Final = timedelta(minutes=1)
 _HEADER_VALUE: Final = re.compile(r"[ -~]+")
@@ -42,7 +43,7 @@ def obtain(context: Context) -> Credentials:
     user = context.user
     if user.plugin:
         return _parse_output(user.plugin, _run(user.plugin, context.cluster))
-    if user.token_file and (user.token_file.exists() or not user.token):
+    if user.token_file and (lookup.may_exist(user.token_file) or not user.token):
         token = read_file(user.token_file).decode(errors="replace")
         return Credentials(_bearer(token), user.certificate, datetime.now(UTC) + _TOKEN_FILE_LIFETIME)
     if user.username:

@@ -17,6 +17,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apiserver.directories import home_directory
 from crdkit.checkers.lines import line_of
+from crdkit.system import lookup
 
 SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 _EXEC_GROUP: Final = "client.authentication.k8s.io"
@@ -152,7 +153,7 @@ def default_paths() -> list[Path]:
     """
     paths = [Path(part) for part in os.environ.get("KUBECONFIG", "").split(os.pathsep) if part]
     if paths:
-        return [path for path in paths if path.exists()] or paths[:1]
+        return [path for path in paths if lookup.may_exist(path)] or paths[:1]
     if home := home_directory():
         return [home / ".kube" / "config"]
     raise ConfigError("there is no home directory with a kubeconfig: set KUBECONFIG")
@@ -165,7 +166,7 @@ def find_context(context_name: str | None = None, *, is_directory_trusted: bool 
     ``is_directory_trusted``.
     """
     if not context_name and _is_in_pod():
-        paths = [path for path in default_paths() if path.exists()] if _has_search_path() else []
+        paths = [path for path in default_paths() if lookup.may_exist(path)] if _has_search_path() else []
         if not any(_parse(path).get("current-context") for path in paths):
             return _pod_context()
     return load_context(default_paths(), context_name, is_directory_trusted=is_directory_trusted)
@@ -202,7 +203,7 @@ def _has_search_path() -> bool:
 
 def _is_in_pod() -> bool:
     has_address = os.environ.get("KUBERNETES_SERVICE_HOST") and os.environ.get("KUBERNETES_SERVICE_PORT")
-    return bool(has_address) and os.path.isfile(SERVICE_ACCOUNT / "token")  # noqa: PTH113 (it may be out of reach)
+    return bool(has_address) and (SERVICE_ACCOUNT / "token").is_file()
 
 
 def _pod_context() -> Context:

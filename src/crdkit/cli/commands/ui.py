@@ -1,7 +1,6 @@
 """``crdkit ui``: open the web console on a temporary server, or on a trace."""
 
 import math
-import os
 import threading
 import webbrowser
 from functools import partial
@@ -93,7 +92,7 @@ def _open_browser(console: Console) -> None:
 
 def _is_meant_as_trace(path: str) -> bool:
     """Return whether a file is a trace, or is named like one and so should get an error that says it is none."""
-    return traces.is_trace(Path(path)) or (path.endswith(".jsonl") and os.path.isfile(path))  # noqa: PTH113 (never raises)
+    return traces.is_trace(Path(path)) or (path.endswith(".jsonl") and Path(path).is_file())
 
 
 def _check_trace_usage(paths: tuple[str, ...]) -> None:

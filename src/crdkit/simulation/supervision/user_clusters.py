@@ -172,7 +172,7 @@ class Cover:
         if home and is_needed:
             with suppress(OSError):  # It exists, or the home directory is read-only.
                 (home / ".kube").mkdir(0o750)  # A mount needs it, and kubectl creates it just the same.
-        is_covered = self._mount() and home is not None and os.path.isdir(home / ".kube")  # noqa: PTH112
+        is_covered = self._mount() and home is not None and (home / ".kube").is_dir()
         if sys.platform == "win32" or is_covered or not is_needed:
             return {"HOME": os.environ["HOME"]} if "HOME" in os.environ else {}  # A child without it looks in passwd.
         from crdkit.simulation.supervision import linked_home
@@ -186,7 +186,7 @@ class Cover:
             return False
         from crdkit.simulation.supervision.linux import private_mounts
 
-        directories = [home / ".kube" for home in _homes() if os.path.isdir(home / ".kube")]  # noqa: PTH112 (it may be out of reach)
+        directories = [home / ".kube" for home in _homes() if (home / ".kube").is_dir()]
         sources = {path: self._kubeconfig for path in self.kubeconfigs if path.parent not in directories}
         sources |= dict.fromkeys(directories, self._kubeconfig.parent)
         if self._is_in_pod:  # Some clients take even an empty directory of this name for a pod's.
@@ -290,8 +290,8 @@ def _user_kubeconfigs(search_path: str) -> list[Path]:
     paths = [os.path.expanduser(entry) for entry in search_path.split(os.pathsep) if entry]  # noqa: PTH111 (it never fails)
     for directory in (home / ".kube" for home in _homes()):
         if not os.path.lexists(directory / _MARKER):
-            default = f"{directory}/config"
-            paths += [default] if os.path.isfile(default) else _other_kubeconfigs(directory)  # noqa: PTH113
+            default = directory / "config"
+            paths += [str(default)] if default.is_file() else _other_kubeconfigs(directory)
     existing = filter(os.path.isfile, [*paths, *_MACHINE_KUBECONFIGS])
     return list(dict.fromkeys(Path(path).absolute() for path in existing))
 

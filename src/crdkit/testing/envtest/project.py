@@ -84,4 +84,4 @@ def _tools_in(directory: Path) -> list[BuildTool]:
 
 def _first_file(directories: Iterable[Path], names: Sequence[str]) -> Path | None:
     paths = (directory / name for directory in directories for name in names)
-    return next(filter(os.path.isfile, paths), None)  # Unlike Path.is_file, this ignores unreadable paths.
+    return next(filter(Path.is_file, paths), None)

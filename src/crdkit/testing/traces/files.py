@@ -73,7 +73,7 @@ def replace(path: Path, lines: Iterable[bytes] = ()) -> None:
 def remove_logs(path: Path) -> None:
     """Delete the logs that crdkit has saved beside a trace, and the directories that are then empty."""
     root = log_directory(path)
-    if root is None or os.path.islink(root):  # noqa: PTH114 (see append)
+    if root is None or root.is_symlink():
         return
     for directory, _, names in os.walk(root, topdown=False):  # This follows no link.
         with contextlib.suppress(OSError):  # The directory is not crdkit's, or has more than its logs.
@@ -87,7 +87,7 @@ def remove_logs(path: Path) -> None:
 
 
 def _listed_logs(directory: Path) -> set[str]:
-    if not os.path.isfile(directory / _LOG_LIST):  # noqa: PTH113
+    if not (directory / _LOG_LIST).is_file():
         return set()
     with io.FileIO(os.open(directory / _LOG_LIST, os.O_RDONLY | own_files.NO_FOLLOW)) as file:
         return set(os.fsdecode(file.read(_MAX_LIST_BYTES)).splitlines())

@@ -156,7 +156,7 @@ def chart_directory(document: Document) -> str:
                 return parent.name
         return ""
     for directory in files.absolute(document.file).parents:
-        if directory.name in _DIRECTORIES and files.is_file(directory.with_name(CHART)):
+        if directory.name in _DIRECTORIES and directory.with_name(CHART).is_file():
             return directory.name
     return ""
 

@@ -128,7 +128,7 @@ def has_objects(tree: Tree, path: Path) -> bool:
         if file.is_symlink() and not files.Checkout.around(file.parent).contains(file):
             if _has_manifest_or_template_name(file) or file.is_dir():  # The target must not be read.
                 return True
-        elif _has_manifest_or_template_name(file) and files.is_file(file) and _contains_object(tree, file):
+        elif _has_manifest_or_template_name(file) and file.is_file() and _contains_object(tree, file):
             return True
     return False
 
@@ -138,7 +138,7 @@ def _has_manifest_or_template_name(path: Path) -> bool:
     if any(suffix.lower() in files.SUFFIXES for suffix in path.suffixes):
         return True
     charts = [parent.parent for parent in path.parents if parent.name == "templates"]
-    return path.name != "NOTES.txt" and any(files.is_file(chart / "Chart.yaml") for chart in charts)
+    return path.name != "NOTES.txt" and any((chart / "Chart.yaml").is_file() for chart in charts)
 
 
 def _contains_object(tree: Tree, path: Path) -> bool:
@@ -176,7 +176,7 @@ def _hidden_files(tree: Tree) -> dict[Path, list[Path]]:
             if scope.checkout == checkout and not known_to_git and not entry.is_symlink():
                 candidates.update([entry], files.walk(entry))
     found: dict[Path, list[Path]] = {}
-    for path in sorted(filter(files.is_file, candidates)):
+    for path in sorted(filter(Path.is_file, candidates)):
         for entry in hidden.keys() & {path, *path.parents}:
             if hidden[entry].checkout.contains(path) and not hidden[entry].is_excluded(path):
                 found.setdefault(entry, []).append(path)

@@ -12,6 +12,7 @@ from crdkit.checkers.manifests import cache, crossplane, documents, files, sourc
 from crdkit.checkers.manifests.documents import Document, DocumentText, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind
 from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
+from crdkit.system import lookup
 
 _PLACEHOLDER: Final = re.compile(r"\{\{ *\.(\w+) *\}\}|\{(\w+)\}")
 """A placeholder in a template: ``{kind}``, or ``{{.ResourceKind}}`` as kubeconform writes it."""
@@ -95,7 +96,7 @@ def _read(location: str) -> bytes:
     """Return the content of a file or URL, which is empty if it does not exist."""
     if sources.is_remote(location):
         return cache.of_working_directory().download(location, missing_ok=True)
-    if not os.path.isfile(location):  # noqa: PTH113 (Path.is_file raises for long names)
+    if not lookup.may_be_file(Path(location)):
         return b""
     files.Checkout.around(location).check(location)
     try:

@@ -1,7 +1,6 @@
 """`IsolatedSandbox`, which gives a pod its own network, and each of its containers its own mounts and processes."""
 
 import asyncio
-import os
 import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -149,7 +148,7 @@ def _empty_directories(volumes: Sequence[Mount]) -> list[str]:
         return [_HOME]
     own_clusters = home / ".kube"  # Java finds these, whatever HOME says.
     is_covered = any(own_clusters.is_relative_to(mount.target) for mount in volumes)
-    if os.path.isdir(own_clusters) and not is_covered:  # noqa: PTH112 (HOME may be another user's)
+    if own_clusters.is_dir() and not is_covered:
         return [_HOME, str(own_clusters)]
     return [_HOME]
 

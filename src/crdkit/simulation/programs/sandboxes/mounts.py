@@ -61,7 +61,7 @@ def check_system_stays_visible(mounts: Sequence[Mount]) -> None:
 
 def program_files(command: Sequence[str]) -> list[str]:
     """Return the machine's files and directories that a command probably needs, even if a volume would hide them."""
-    named = [Path(word).absolute() for word in command if os.path.exists(word)]  # noqa: PTH110 (a word may be too long)
+    named = [Path(word).absolute() for word in command if os.path.exists(word)]  # noqa: PTH110 (Path takes "" for ".")
     directories = {Path.cwd(), Path(site.getuserbase())}
     for name in ("PATH", "PYTHONPATH"):
         directories.update(Path(entry) for entry in os.environ.get(name, "").split(os.pathsep) if entry)
@@ -81,7 +81,7 @@ def with_absolute_paths(command: Sequence[str]) -> list[str]:
 def _is_path(word: str) -> bool:
     # The name of a directory alone is more likely a subcommand or a module, as in `python -m operator`.
     has_path_syntax = "/" in word or word == "."
-    return os.path.isfile(word) or (has_path_syntax and os.path.isdir(word))  # noqa: PTH112, PTH113 (it may be too long)
+    return os.path.isfile(word) or (has_path_syntax and os.path.isdir(word))  # noqa: PTH112, PTH113 (Path takes "" for ".")
 
 
 def shared_directories() -> list[str]:

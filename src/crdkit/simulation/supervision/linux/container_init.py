@@ -223,7 +223,7 @@ class _Supervisor:
 
     def _start_command(self, request: dict[str, Any], channel: socket.socket, streams: Sequence[int]) -> None:
         program, *arguments = request["arguments"]
-        if program.startswith("/") and not os.path.exists(program):  # noqa: PTH110 (it may be no valid path)
+        if program.startswith("/") and not Path(program).exists():
             program = Path(program).name  # The image would have it there, and the machine may have it elsewhere.
         try:
             self._commands[channel] = self._spawn([program, *arguments], streams, has_terminal=request["has_terminal"])

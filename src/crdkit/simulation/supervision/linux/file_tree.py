@@ -200,7 +200,7 @@ class FileTree:
         """Return the directories above a mount, which an overlay would not show, or on a way that is closed to us."""
         directories = {parent for mount in self._machine_mounts for parent in mount.parents}
         for directory in self._directories:
-            if os.path.isdir(directory) and not os.access(directory, os.X_OK):  # noqa: PTH112 (it may be out of reach)
+            if directory.is_dir() and not os.access(directory, os.X_OK):
                 directories.update([directory, *directory.parents])
         return directories
 
@@ -212,7 +212,7 @@ class FileTree:
             has_settings = file_system in ("proc", "sysfs") or _is_within(point, devices)
             if not has_settings or point == processes or not _is_within(point, self._root):
                 continue
-            if os.path.exists(point):  # noqa: PTH110 (it may be out of reach)
+            if point.exists():
                 namespaces.set_read_only(point, recursive=True)
         for point in processes.iterdir():
             if not point.name.isdigit() and not point.is_symlink():
@@ -269,11 +269,11 @@ class FileTree:
 
     def _has_mount_point(self, layer: Path) -> bool:
         """Return whether the machine has a file or directory on which a layer can be mounted."""
-        return os.path.isfile(layer) if layer in self._files else os.path.isdir(layer)  # noqa: PTH112, PTH113 (it may be out of reach)
+        return layer.is_file() if layer in self._files else layer.is_dir()
 
     def _show_privately(self, path: Path, point: Path) -> None:
         """Show a file or directory of the machine at a point in memory, through which it cannot be changed."""
-        is_directory = os.path.isdir(path)  # noqa: PTH112 (it may be out of reach)
+        is_directory = path.is_dir()
         if is_directory and path not in self._without_overlay:
             with contextlib.suppress(OSError):  # Some kernels and file systems have no overlays.
                 self._overlay(path, point)
@@ -281,7 +281,7 @@ class FileTree:
         is_shallow = len(path.parents) <= _MAX_MIRROR_DEPTH or path.parent == _SESSIONS
         if path in self._directories or (path in self._without_overlay and is_shallow):
             self._mirror(path, point, self._show_privately)
-        elif is_directory or os.path.isfile(path):  # noqa: PTH113 (it may be a mount that has lost its server)
+        elif is_directory or path.is_file():
             # Sockets and named pipes are left out, since they can be written through a read-only mount.
             _create_mount_point(path, point)
             namespaces.bind_read_only(path, point)

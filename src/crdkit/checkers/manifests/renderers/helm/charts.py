@@ -27,6 +27,7 @@ from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.renderers.helm import downloads
 from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
+from crdkit.system import lookup
 
 if TYPE_CHECKING:
     from pathspec import GitIgnoreSpec
@@ -58,7 +59,7 @@ class Chart:
 
     def _read(self, name: str) -> JsonObject:
         file = self.directory / name
-        if not file.is_file():
+        if not lookup.may_be_file(file):
             return {}
         self.checkout.check(file)
         return next((document.value for document in self._tree.objects(file)), {})
@@ -195,7 +196,7 @@ class Chart:
         from pathspec import GitIgnoreSpec  # noqa: PLC0415
 
         ignore_file = self.directory / ".helmignore"
-        is_readable = self.checkout.contains(ignore_file) and ignore_file.is_file()
+        is_readable = self.checkout.contains(ignore_file) and lookup.may_be_file(ignore_file)
         text = self._tree.content(ignore_file).decode(errors="replace") if is_readable else ""
         # Helm gets the file too, and applies the patterns whose meaning differs from git's.
         patterns = [line.strip() for line in text.splitlines() if set(line).isdisjoint("!\\[")]
@@ -217,7 +218,7 @@ class Chart:
                     self.checkout.check(Path(parent, name))
             for name in names:
                 path = (place / name).as_posix()
-                if not self.is_ignored(path) and files.is_file(Path(parent, name)):
+                if not self.is_ignored(path) and lookup.may_be_file(Path(parent, name)):
                     yield prefix + path, self._tree.raw_content(Path(parent, name))
         available = [entry for entry in self.declared if string_at(entry, "name") not in self.unavailable]
         if available != items_at(self.metadata, "dependencies"):
@@ -232,7 +233,7 @@ class Chart:
         while template.startswith("charts/") and template.count("/") > 1:
             _, alias, template = template.split("/", 2)
             name = next((entry.get("name") for entry in chart.declared if entry.get("alias") == alias), alias)
-            directories = [path for path in chart.directory.glob("charts/[!._]*") if files.is_file(path / CHART)]
+            directories = [path for path in chart.directory.glob("charts/[!._]*") if lookup.may_be_file(path / CHART)]
             subcharts = [local(self._tree, directory, chart.checkout) for directory in directories]
             if any(part is chart for _, part in self.parts):
                 subcharts += chart.dependencies
@@ -291,7 +292,7 @@ def _unpack(name: str, data: bytes) -> Iterator[tuple[str, bytes]]:
 
 def local(tree: Tree, directory: Path, checkout: files.Checkout) -> Chart:
     """Return the chart in a directory of a checkout. Raises `NotChecked` if there is none, or `NoInput`."""
-    if not (checkout.contains(directory) and files.is_file(directory / CHART)):
+    if not (checkout.contains(directory) and lookup.may_be_file(directory / CHART)):
         raise NotChecked(Reason.NOT_IN_INPUT, f"{directory.name}/{CHART}")
     directory = files.real(directory)
     known: dict[Path, Chart] = tree.memo.setdefault(Chart, {})

@@ -17,6 +17,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentText, NoInput
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.template import Values
 from crdkit.checkers.manifests.tree import Tree, once_per_tree
+from crdkit.system import lookup
 
 _TEST_VALUES: Final = "ci/*-values.yaml"
 """The value files that chart-testing installs a chart with."""
@@ -111,7 +112,7 @@ def _read_values(tree: Tree, path: Path, checkout: files.Checkout) -> Values:
     """Read a value file. Raises `NoInput` if it is missing or outside a checkout."""
     if not checkout.contains(path):
         raise NoInput(f"the value file {path.name} is outside the checkout")
-    if not files.is_file(path):
+    if not lookup.may_be_file(path):
         raise NoInput(f"the value file {tree.name(path)} does not exist")
     return _parse_value_file(tree, files.locate(path))
 
@@ -154,7 +155,7 @@ def named_file(tree: Tree, name: str) -> bytes:
 
 def defaults(tree: Tree, chart: Chart) -> list[Document]:
     """Return the documents of a chart's values.yaml, if it has one."""
-    return tree.objects(chart.directory / VALUES) if files.is_file(chart.directory / VALUES) else []
+    return tree.objects(chart.directory / VALUES) if lookup.may_be_file(chart.directory / VALUES) else []
 
 
 def display_name(tree: Tree, chart: Chart, path: Path) -> str:

@@ -119,7 +119,7 @@ class Remotes:
             base = parse_base(reference)
             root = self._download(base._replace(directory=""))
             directory = root / base.directory
-            if not (files.Checkout(root, is_repository=True).contains(directory) and os.path.isdir(directory)):  # noqa: PTH112
+            if not (files.Checkout(root, is_repository=True).contains(directory) and directory.is_dir()):
                 raise NoInput(f"the repository has no directory {base.directory}")  # noqa: TRY301
         except NoInput as error:
             raise NoInput(f"cannot fetch {reference}: {error}") from error

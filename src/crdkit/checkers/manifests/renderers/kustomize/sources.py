@@ -101,7 +101,7 @@ def _target(_tree: Tree, checkout: Checkout, directory: Path, name: str) -> _Res
         problem = ""
     except NoInput as error:
         problem = str(error)
-    if not os.path.exists(named):  # noqa: PTH110 (tolerates long names)
+    if not named.exists():
         return _ResolvedPath(named, named, named, False, False, problem)
     real = files.real(named)
     is_directory = named.is_dir()
@@ -127,7 +127,7 @@ class KustomizationInputs:
         """The local manifests."""
         self.settings: list[Path] = []
         """Patches, generators' files and the configuration of transformers."""
-        self.places: dict[Path, Path] = {file: file} if files.is_file(file) else {}
+        self.places: dict[Path, Path] = {file: file} if file.is_file() else {}
         """The file to copy to each path at which kustomize will look for one."""
         self.directories: set[Path] = set()
         """The directories that must exist in the workspace, even if they are empty."""
@@ -170,7 +170,7 @@ class KustomizationInputs:
     @cached_property
     def files(self) -> list[Path]:
         """The kustomizations, manifests and other files that the build reads, apart from the downloaded ones."""
-        paths = [*filter(files.is_file, self.kustomizations), *self.resources, *self.settings]
+        paths = [*filter(Path.is_file, self.kustomizations), *self.resources, *self.settings]
         return [path for path in paths if not self.remotes.containing(path)]
 
     @property

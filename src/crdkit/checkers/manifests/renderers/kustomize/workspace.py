@@ -122,7 +122,7 @@ class Layout:
         copies = {}
         for checkout in {sources.checkout_of(file.parent) for file in sources.kustomizations}:
             for path in files.walk(files.real(checkout.root)):
-                is_readable = files.is_file(path) and (not path.is_symlink() or checkout.contains(path))
+                is_readable = path.is_file() and (not path.is_symlink() or checkout.contains(path))
                 if is_readable and self._chart_directories.isdisjoint(path.parents):
                     copies[self.place(path)] = path
         return copies
@@ -202,7 +202,7 @@ class Layout:
         place = Path(f"{name}-{version}", name) if repository and version else Path(name)
         local = home / place
         try:
-            if repository and not files.is_file(local / files.CHART):
+            if repository and not (local / files.CHART).is_file():
                 chart = charts.remote(self._tree, repository, name, version)
             else:
                 checkout = self.sources.checkout_of(directory)
