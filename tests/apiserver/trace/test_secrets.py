@@ -175,8 +175,8 @@ def test_an_annotation_of_a_secret_stays_if_it_is_a_setting(text: str) -> None:
 @pytest.mark.parametrize(
     ("name", "text"),
     [
-        ("previous-password", "hunter"),
-        *(("note", text) for text in ("correct-horse-battery", "db://app:hunter@db", "hunter2", "4711", "rose-bush")),
+        *((name, "hunter") for name in ("previous-password", "password.example.com/admin", "example.com/mysql-root")),
+        *(("name", text) for text in ("correct-horse-battery", "db://app:hunter@db", "hunter2", "4711", "rose-bush")),
     ],
 )
 def test_any_other_annotation_of_a_secret_is_hidden(name: str, text: str) -> None:

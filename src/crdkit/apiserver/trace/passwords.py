@@ -47,7 +47,8 @@ _CERTIFICATE: Final = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]*+")
 _SCALAR: Final = re.compile(r"(?i:true|false|yes|no)|\d{1,3}|v?\d{1,3}(?:\.\d{1,3}){2}|\d{4}-\d\d-\d\dT[\d:.+Z-]{8,24}")
 """Matches a switch, a small number, a version or a time."""
 _TWO_WORDS: Final = re.compile(r"[A-Za-z][a-z]{1,11}(?:(?:[- ][a-z]|[A-Z])[a-z]{1,11})?")
-_SUSPECT_NAME: Final = re.compile(r"(?i:pass|pw|secret|token|key|auth|cred|pin|salt|hash|sum|prev|old|last|backup)")
+_SETTING_NAME: Final = re.compile(r"(?i:type|kind|format|encoding|mode|policy|hook|name|namespaces?|-by)$")
+"""Matches the end of a name under which words are no password. Under any other name, they may be one."""
 
 _API_VERSION: Final = re.compile(r"v\d(?:alpha|beta)\d")
 _RUN: Final = re.compile(r"[A-Za-z0-9]++")
@@ -62,11 +63,10 @@ def is_password_key(key: str) -> bool:
 
 
 def is_setting(name: str, text: str) -> bool:
-    """Return whether an annotation is evidently no password: a scalar, or one or two words under a harmless name."""
+    """Return whether an annotation is evidently no password: a scalar, or one or two words under a setting's name."""
     if _SCALAR.fullmatch(text):
         return True
-    is_suspect = _SUSPECT_NAME.search(name.rpartition("/")[2]) or looks_generated(text)
-    return not is_suspect and _TWO_WORDS.fullmatch(text) is not None
+    return bool(_SETTING_NAME.search(name) and _TWO_WORDS.fullmatch(text)) and not looks_generated(text)
 
 
 def looks_generated(text: str) -> bool:
