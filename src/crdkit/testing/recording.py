@@ -158,19 +158,20 @@ class RecordingClient(Client):
         due = 0.0
         while True:
             writes = counted(self._backend.call(trace.requests))
+            now = time.monotonic()
             if len(writes) != seen:
-                if seen is not None and time.monotonic() > deadline:
+                if seen is not None and now > deadline:
                     problem = f"clients kept writing, without a pause of {max(quiet, due - last_write):.3g}s"
                     break
-                seen, last_write = len(writes), time.monotonic()
+                seen, last_write = len(writes), now
                 # The requests that a test has cleared show a loop too.
                 earlier = [request for request in trace.kept_requests() if request.time > self._loop_free_time]
                 due = last_write + loops.next_write_time(counted(earlier), earlier) - time.time()
-            elif time.monotonic() >= max(last_write + quiet, due):
+            elif now >= max(last_write + quiet, due):
                 if due > last_write + quiet:  # This long pause must not make the next call wait even longer.
                     self._loop_free_time = time.time()
                 return
-            elif has_limit and time.monotonic() >= max(last_write + quiet, deadline):
+            elif has_limit and now >= max(last_write + quiet, deadline):
                 problem = (
                     f"a client has rewritten an object at intervals, and may again within {due - last_write:.3g}s. "
                 )

@@ -79,6 +79,18 @@ def test_a_repeated_403_for_an_object_that_was_never_created_is_shown(http: http
     assert "403 patch " in http.get("/crdkit/summary", params={"since": since}).text
 
 
+def test_an_object_that_a_service_account_has_created_in_the_test_is_used(http: httpx2.Client) -> None:
+    path = "/api/v1/namespaces/default/configmaps"
+    headers = {"Impersonate-User": "system:serviceaccount:a:b", "Impersonate-Group": "system:masters"}
+    for _ in ("earlier test", "this test"):
+        http.get("/version")
+        since = time.time()
+        http.post(path, json={"metadata": {"name": "a"}, "immutable": True}, headers=headers)
+        http.put(f"{path}/a", json={"metadata": {"name": "a"}}, headers=headers)
+        http.delete(f"{path}/a", headers=headers)
+    assert "422 update ConfigMap default/a" in http.get("/crdkit/summary", params={"since": since}).text
+
+
 def test_a_read_by_the_operator_is_no_use_by_the_test(server: Server, http: httpx2.Client) -> None:
     server.apply(kite())
     for _ in ("earlier test", "this test"):

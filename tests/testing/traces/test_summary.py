@@ -220,7 +220,7 @@ def test_finalizer_from_admission_is_not_credited_to_the_client(server: Server) 
     pod = {"nodeName": "a", "containers": [{"name": "a", "image": "a"}], "volumes": volumes}
     server.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": pod})
     server.delete("PersistentVolumeClaim", "a")
-    assert "pvc-protection, added while the server handled the " in facts(server, "finalizer")[0]
+    assert "pvc-protection, added during the " in facts(server, "finalizer")[0]
 
 
 def test_loop_does_not_push_out_the_rejection_before_it(

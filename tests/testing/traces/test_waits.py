@@ -191,6 +191,13 @@ def test_read_with_which_kubectl_wait_begins_can_be_the_last(trace: SectionBuild
     assert trace.summary()[1].endswith(" default/a: the last read by suite")
 
 
+def test_read_with_which_a_watch_begins_keeps_that_of_another_client(trace: SectionBuilder) -> None:
+    trace.request(0, "get", name="result")
+    trace.request(1, "get", client="operator")
+    trace.request(1.01, "watch", client="operator")
+    assert any(line.endswith(" default/result: the last read by suite") for line in trace.summary())
+
+
 def test_retries_with_a_backoff_are_no_wait(trace: SectionBuilder) -> None:
     for attempt in range(10):
         trace.request(0.005 * 2**attempt, "get", 404)

@@ -127,8 +127,9 @@ def readable_entry(registry: Registry, key: str) -> Entry | None:
 
 def _uses_object(request: RequestEntry) -> bool:
     is_edit = request.changed and request.info.subresource != "status"
-    is_operator = request.user.startswith(SERVICE_ACCOUNT)
-    return bool(request.name) and not is_operator and (request.info.verb == "get" or is_edit)
+    if request.user.startswith(SERVICE_ACCOUNT):  # An operator reads and edits old objects too, but this one is new.
+        return request.code == 201 and not request.info.subresource
+    return bool(request.name) and (request.info.verb == "get" or is_edit)
 
 
 def _sent_owners(request: RequestEntry) -> Sequence[Json]:

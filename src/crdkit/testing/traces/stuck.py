@@ -62,8 +62,10 @@ def terminating(index: Index) -> Iterator[Finding]:
 def _how_added(finalizer: str, addition: ChangeLine) -> str:
     """Name the write that added a finalizer. One without a field manager may come from admission or the server."""
     program, action = program_of(addition), action_of(addition) or "write"
-    is_own = _manager_of(finalizer, addition.object) or not items_at(addition.object, "metadata", "managedFields")
-    return f"by {program} ({action})" if is_own else f"while the server handled the {action} by {program}"
+    if _manager_of(finalizer, addition.object):
+        return f"by {program} ({action})"
+    # An object with a hidden value has no field managers in a trace, so this must be true of the client's own too.
+    return f"during the {action} by {program}"
 
 
 def _manager_of(finalizer: str, obj: JsonObject) -> str:

@@ -116,12 +116,15 @@ class Clients:
 
     def last_reads(self) -> list[Period]:
         """Return the last read of the test's own methods, and that of another client if it came later."""
-        reads: list[Request | Wait] = [*(reads[-1] for reads in self._series), *self._last_named]
+        reads: list[Request | Wait] = [reads[-1] for reads in self._series]
         reads += (wait for wait in self._index.section.waits if wait.verb)
         by_test = grouped(sorted(reads, key=TIME), lambda read: _client_of(read)[1] == Origin.TEST)
         found = [by_test[is_test][-1] for is_test in (True, False) if is_test in by_test]
         # An operator in the test's process can read after it, so the earlier read stays if it is of one object.
         found = found[:1] if found and found[-1].time < found[0].time else found
+        # An operator's watch of its configuration begins like kubectl wait, so it replaces no other client's read.
+        if (named := max(self._last_named, key=TIME, default=None)) and all(read.time < named.time for read in found):
+            found = [*(read for read in found if _client_of(read) != _client_of(named)), named]
         distinct = {read.object_id: read for read in found if read.name or read is found[-1]}
         return [
             Period(self._index, read, read.time, read.time, 1, self._index.next_change(read.object_id, read.time))
