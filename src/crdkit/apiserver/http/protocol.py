@@ -35,6 +35,9 @@ IDLE_TIMEOUT: Final = 120.0
 _METHOD: Final = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}(?= )")
 _GO_REASON_PHRASES: Final = {
     b"413": b"Request Entity Too Large",
+    b"414": b"Request URI Too Long",
+    b"416": b"Requested Range Not Satisfiable",
+    b"418": b"I'm a teapot",
     b"422": b"Unprocessable Entity",
 }
 """The phrases in which Go differs from Python. Clients expose them, for example as ``ApiException.reason``."""
@@ -369,7 +372,8 @@ class HttpProtocol(HttpToolsProtocol):
             return
         if not self.transport.is_closing():
             if not self._in_body or not (self.pipeline or self.cycle.response_started):
-                line = f"{status.value} {status.phrase}"
+                phrase = _GO_REASON_PHRASES.get(b"%d" % status, b"").decode() or status.phrase
+                line = f"{status.value} {phrase}"
                 headers = "content-type: text/plain; charset=utf-8\r\nconnection: close"
                 self.transport.write(f"HTTP/1.1 {line}\r\n{headers}\r\n\r\n{line}".encode())
             self.transport.close()
