@@ -2,6 +2,8 @@
 
 import ast
 
+import pytest
+
 from scripts.support import ROOT
 
 SOURCE = ROOT / "src" / "crdkit"
@@ -15,6 +17,8 @@ def test_module_with_names_only_for_type_checking_keeps_its_annotations_as_text(
     assert [path for path in modules if "\nfrom __future__ import annotations\n" not in texts[path]] == []
 
 
-def test_module_that_the_programs_of_users_import_has_the_syntax_of_an_old_python():
-    text = (SOURCE / "simulation/supervision/python_site/sitecustomize.py").read_text()
-    assert ast.parse(text, feature_version=(3, 8)).body
+@pytest.mark.parametrize(
+    "name", ["simulation/supervision/python_site/sitecustomize.py", "testing/envtest/kind/pytest_plugin.py"]
+)
+def test_module_that_the_programs_of_users_import_has_the_syntax_of_an_old_python(name):
+    assert ast.parse((SOURCE / name).read_text(), feature_version=(3, 8)).body

@@ -170,7 +170,7 @@ def test_assertion_in_another_thread_fails_its_test(tmp_path: Path) -> None:
 def test_summary_has_what_a_fixture_of_the_module_has_left(tmp_path: Path) -> None:
     _, first, second = run(tmp_path, FIXTURE).split("what the API server saw")
     assert "422 create ConfigMap default/UPPER" in first
-    assert "for the finalizer example.com/keep, added during the create by crdkit-testing" in first
+    assert "for the finalizer example.com/keep, added by crdkit-testing (create)" in first
     assert "for the finalizer example.com/keep, whose field manager is crdkit-testing" in second
 
 
