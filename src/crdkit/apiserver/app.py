@@ -30,7 +30,8 @@ class Application:
 
     ``path_handlers`` serve non-resource paths such as ``/openapi``. ``observers``, such as the audit log, see every
     request and response. ``extra_filters`` are middleware that runs after authorization, where it may read the body,
-    delay the request or raise `StatusError`.
+    delay the request or raise `StatusError`. With ``has_trace``, observers also get the body of a Secret that was
+    rejected before it was read.
     """
 
     def __init__(
@@ -42,11 +43,13 @@ class Application:
         path_handlers: Sequence[PathHandler] = (),
         observers: Sequence[filters.Observer] = (),
         extra_filters: Sequence[Filter] = (),
+        has_trace: bool = False,
     ) -> None:
         self._health = HealthHandler(registry.cache)
         self._dispatcher = Dispatcher(registry, (self._health, RootHandler(registry), *path_handlers))
         self._kube, self._cache = registry.kube, registry.cache
         self._authenticator, self._authorizer, self._observers = authenticator, authorizer, observers
+        self._has_trace = has_trace
         self._timer = SharedTimer()
         self._dispatch: Handler = self._dispatcher.dispatch
         for extra_filter in reversed(extra_filters):
@@ -77,6 +80,8 @@ class Application:
         except Exception as error:  # noqa: BLE001 (logged by exception_response)
             timed_out = isinstance(error, TimeoutError) and timeout is not None and timeout.expired
             response = filters.timeout_response() if timed_out else await filters.exception_response(request, error)
+        if response.code >= 400 and self._has_trace:
+            await filters.receive_rejected_secret(request)
         filters.add_headers(request, response)
         for observer in self._observers:
             observer.observe(request, response, perf_counter() - started)

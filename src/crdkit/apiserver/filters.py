@@ -1,6 +1,8 @@
 """The steps that every HTTP request passes through. `crdkit.apiserver.app` runs them in order."""
 
+import asyncio
 import logging
+from contextlib import suppress
 from typing import Final, Protocol
 
 from crdkit.apimachinery.gocompat import duration, json
@@ -30,6 +32,8 @@ logger = logging.getLogger(__name__)
 MAX_REQUEST_SECONDS: Final = 60.0
 MAX_AUDIT_ID_LENGTH: Final = 1024
 GZIP_THRESHOLD_BYTES: Final = 128 * 1024
+_REJECTED_BODY_SECONDS: Final = 0.5
+"""How long a response waits for a body that only a trace needs. Clients send it right after the headers."""
 
 
 class Observer(Protocol):
@@ -161,6 +165,18 @@ def _storage_status(error: StorageError) -> StatusError:
     if isinstance(error, StorageClosed):
         return StatusError(failure(503, "ServiceUnavailable", "the server is stopping", {}))
     return internal_error(str(error))
+
+
+async def receive_rejected_secret(request: HttpRequest) -> None:
+    """Read the body of a rejected write of a Secret, unless its client is anonymous or waits for permission.
+
+    An operator that may not write a Secret often logs its values, and a trace can hide only those that it knows.
+    """
+    is_known = request.authenticated_user not in (None, ANONYMOUS)
+    is_write = request.method != "GET" and (request.info.group, request.info.resource) == ("", "secrets")
+    if is_write and is_known and not request.headers.get(b"expect"):
+        with suppress(TimeoutError, StatusError):  # The response stays the same if the body is late, cut or too large.
+            await asyncio.wait_for(request.read_body(), _REJECTED_BODY_SECONDS)
 
 
 def add_headers(request: HttpRequest, response: HttpResponse) -> None:

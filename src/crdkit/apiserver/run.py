@@ -405,7 +405,13 @@ class Server:
             filters += self._routes.filters
         filters.append(ProxyFilter(registry, self._forwarder, has_real_nodes=self._components is None))
         return Application(
-            registry, authenticator, authorizer, path_handlers=handlers, observers=observers, extra_filters=filters
+            registry,
+            authenticator,
+            authorizer,
+            path_handlers=handlers,
+            observers=observers,
+            extra_filters=filters,
+            has_trace=self.trace is not None and self.trace.keeps_entries,
         )
 
 

@@ -2,6 +2,8 @@
 
 import base64
 import json
+import socket
+import ssl
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
@@ -80,6 +82,23 @@ def test_rejected_writes_of_a_secret(server: Server, http: httpx2.Client, output
     assert PASSWORD in responses[0].text
     assert_hidden(PASSWORD, output())
     assert "data: Forbidden: field is immutable when `immutable` is set" in output()
+
+
+def test_forbidden_write_of_a_secret(server: Server, http: httpx2.Client, output: Callable[[], str]) -> None:
+    server.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"copy": PASSWORD}})
+    assert http.post(SECRETS, json=secret(), headers={"Impersonate-User": "operator"}).status_code == 403
+    assert_hidden(PASSWORD, output())
+
+
+@pytest.mark.parametrize("header", ["Accept: */*", "Expect: 100-continue"])
+def test_forbidden_write_gets_its_response_without_its_body(server: Server, header: str) -> None:
+    head = f"POST {SECRETS} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {server.token}\r\n"
+    head += f"Impersonate-User: operator\r\nContent-Length: 100\r\n{header}\r\n\r\n"
+    context = ssl.create_default_context(cafile=server.certificate_authority)
+    url = httpx2.URL(server.url)
+    with context.wrap_socket(socket.create_connection((url.host, url.port), 10), server_hostname=url.host) as stream:
+        stream.sendall(head.encode())
+        assert stream.recv(12) == b"HTTP/1.1 403"
 
 
 def test_update_of_a_missing_secret_in_protobuf(server: Server, http: httpx2.Client, output: Callable[[], str]) -> None:

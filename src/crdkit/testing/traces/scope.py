@@ -58,7 +58,7 @@ class Scope(NamedTuple):
         if not isinstance(entry, RequestEntry) or entry.code < 400 or trace.first_rejection(entry) >= self.since:
             return False
         target, owners = used.named(entry), _sent_owners(entry)
-        # Only its owner says whom a new object is for, and the body of a forbidden request is not read.
+        # Only its owner says whom a new object is for, and the body of most forbidden requests is not read.
         has_object = bool(owners or (entry.info.name and (entry.code == 404 or used.stored(target))))
         return has_object and not used.includes([target, *used.referred(owners, entry.info.namespace)])
 
