@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.testing.traces import waits
+from crdkit.testing.traces import summary, waits
 from tests.support.testing.sections import START, SectionBuilder
 
 
@@ -189,6 +189,14 @@ def test_read_with_which_kubectl_wait_begins_can_be_the_last(trace: SectionBuild
     trace.request(1, "get")
     trace.request(1.01, "watch")
     assert trace.summary()[1].endswith(" default/a: the last read by suite")
+
+
+def test_404s_of_another_client_during_a_wait_are_counted(trace: SectionBuilder) -> None:
+    trace.poll(1, 5, code=404)
+    for time in (0, 2.2):
+        trace.request(time, "get", 404, client="operator", user="system:serviceaccount:a:b")
+    facts = summary.summarize([trace.build(5)]).topics[-1].facts
+    assert ["by operator, 2 times" in fact.text for fact in facts] == [True]
 
 
 def test_read_with_which_a_watch_begins_keeps_that_of_another_client(trace: SectionBuilder) -> None:

@@ -159,7 +159,8 @@ def _is_read_of(period: Period, finding: Finding) -> bool:
     line = finding.line
     if line.name != period.target.name or not isinstance(line, Request) or not line.is_for_missing_object:
         return False
-    return line.verb == "get" and line.object_id == period.target.object_id and period.start <= line.time <= period.end
+    is_own = line.verb == "get" and waits.is_same_client(line, period.target)
+    return is_own and line.object_id == period.target.object_id and period.start <= line.time <= period.end
 
 
 def _rank(finding: Finding, periods: Sequence[Period], names: set[Name]) -> _Rank:

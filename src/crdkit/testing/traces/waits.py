@@ -73,7 +73,12 @@ def find(section: Section) -> list[Period]:
 
 def is_edit_by(change: ChangeLine, client: Request | Delivery | Wait) -> bool:
     """Return whether a change is a write by the client of another line, other than one of the status."""
-    return change.subresource != "status" and _client_of(change) == _client_of(client)
+    return change.subresource != "status" and is_same_client(change, client)
+
+
+def is_same_client(first: Line, second: Line) -> bool:
+    """Return whether two lines come from one program with one user, or both from the test's own methods."""
+    return _client_of(first) == _client_of(second)
 
 
 def _client_of(line: Line) -> tuple[str, str]:
@@ -124,7 +129,7 @@ class Clients:
         found = found[:1] if found and found[-1].time < found[0].time else found
         # An operator's watch of its configuration begins like kubectl wait, so it replaces no other client's read.
         if (named := max(self._last_named, key=TIME, default=None)) and all(read.time < named.time for read in found):
-            found = [*(read for read in found if _client_of(read) != _client_of(named)), named]
+            found = [*(read for read in found if not is_same_client(read, named)), named]
         distinct = {read.object_id: read for read in found if read.name or read is found[-1]}
         return [
             Period(self._index, read, read.time, read.time, 1, self._index.next_change(read.object_id, read.time))
