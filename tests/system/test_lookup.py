@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.system import lookup
+from tests.support.requirements import Requirement
 
 AS_OWNER = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.name == "posix" and os.geteuid() == 0 else []
 """Takes from root the right to enter any directory."""
@@ -22,11 +23,11 @@ pytestmark = pytest.mark.skipif(
 
 @pytest.fixture
 def crdkit(tmp_path):
-    """Run a command where the names in ``locked`` can be listed, but not looked up."""
+    """Run a command where the names in ``locked`` cannot be looked up. By default, they can be listed."""
     (tmp_path / "locked" / "inner").mkdir(parents=True)
 
-    def run(*arguments, **variables):
-        (tmp_path / "locked").chmod(0o600)
+    def run(*arguments, mode=0o600, **variables):
+        (tmp_path / "locked").chmod(mode)
         command = [*AS_OWNER, sys.executable, "-m", "crdkit", *arguments]
         environment = os.environ | variables
         return subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
@@ -56,6 +57,37 @@ def test_validate_does_not_skip_manifests(tmp_path, crdkit, path, culprit):
     result = crdkit("validate", path)
     assert result.returncode == 2
     assert f"cannot read {culprit}: Permission denied" in result.stderr
+
+
+@pytest.mark.parametrize("mode", [0o000, 0o600])
+@pytest.mark.parametrize("pattern", ["*/*.yaml", "**/*.yaml", "*/a.yaml"])
+def test_pattern_does_not_skip_a_directory_unless_it_is_excluded(tmp_path, crdkit, pattern, mode):
+    (tmp_path / "open").mkdir()
+    for name in ("open/a.yaml", "locked/a.yaml"):
+        (tmp_path / name).write_text(CONFIG_MAP)
+    result = crdkit("validate", pattern, mode=mode)
+    assert (result.returncode, "Permission denied" in result.stderr) == (2, True)
+    assert crdkit("validate", pattern, "--exclude", "locked", mode=mode).returncode == 0
+
+
+@pytest.mark.slow
+@Requirement.HELM.skip_unless(shutil.which("helm"))
+@pytest.mark.parametrize("options", [[], ["--helm-values", "*/values.yaml"]])
+def test_chart_does_not_lose_files(tmp_path, crdkit, options):
+    (tmp_path / "templates").mkdir()
+    (tmp_path / "templates/a.yaml").write_text(CONFIG_MAP)
+    (tmp_path / "Chart.yaml").write_text("{apiVersion: v2, name: a, version: 1.0.0}")
+    (tmp_path / ".helmignore").write_text("locked/" if options else "")
+    result = crdkit("validate", "Chart.yaml", *options, mode=0)
+    assert result.returncode != 0
+    assert "cannot read locked: Permission denied" in result.stdout + result.stderr
+
+
+def test_link_that_is_no_manifest_and_leaves_the_checkout_is_skipped(tmp_path, crdkit):
+    (tmp_path / "project/.git").mkdir(parents=True)
+    (tmp_path / "project/a.yaml").write_text(CONFIG_MAP)
+    (tmp_path / "project/result").symlink_to("../locked/inner")
+    assert crdkit("validate", "project").returncode == 0
 
 
 def test_validate_does_not_ignore_its_configuration(tmp_path, crdkit):

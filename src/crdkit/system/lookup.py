@@ -5,6 +5,9 @@ directory that it may not enter, and go on with other settings or fewer inputs t
 """
 
 import errno
+import glob
+import os
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
@@ -21,6 +24,16 @@ def problem(path: Path) -> str:
     except ValueError:  # No name has a null byte.
         return ""
     return ""
+
+
+def closed_directories(pattern: str, root: Path = Path(), *, recursive: bool = False) -> Iterator[str]:
+    """Yield the directories in which `glob.glob` may miss matches of a pattern, since it may not look into them."""
+    parts = Path(pattern).parts
+    for index, part in enumerate(parts):
+        is_listed = glob.has_magic(part) or "**" in parts[index - 1 : index]
+        for name in glob.iglob(f"{Path(*parts[:index])}{os.sep}", root_dir=root, recursive=recursive):  # noqa: PTH207
+            if not os.access(root / name, os.X_OK | (os.R_OK if is_listed else 0)):
+                yield str(Path(name))
 
 
 def may_exist(path: Path) -> bool:

@@ -8,7 +8,7 @@ import glob
 import os
 from collections.abc import Iterable, Iterator
 from pathlib import Path, PurePath
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, NoReturn
 
 from crdkit.checkers.manifests.documents import STDIN, NoInput
 from crdkit.checkers.manifests.exclusions import ExclusionMatcher, Exclusions
@@ -161,7 +161,7 @@ class Listing:
                 self._add_file(path, scope)
         elif problem := lookup.problem(Path(path)):
             raise NoInput(f"cannot read {path}: {problem}")
-        elif matched := sorted(glob.glob(path, recursive=True)):  # noqa: PTH207 (Path.glob takes no absolute patterns)
+        elif matched := _matches(path):
             for entry in matched:
                 self._add_entry(Path(entry), self._scope(entry, path), is_matched=True)
         else:
@@ -174,7 +174,7 @@ class Listing:
         try:
             entries = sorted(Path(directory).iterdir(), key=_sort_key)
         except OSError as error:
-            raise NoInput(f"cannot read {error.filename}: {error.strerror}") from error
+            reject_unreadable(error)
         for entry in entries:
             if not entry.name.startswith("."):
                 self._add_entry(entry, scope)
@@ -188,12 +188,14 @@ class Listing:
         if self._exclusions.patterns and scope.is_excluded(locate(entry)):
             self.skipped[name] = Unchecked(Reason.EXCLUDED)
         elif problem := lookup.problem(entry):  # It may be a manifest, or a directory of them.
-            raise NoInput(f"cannot read {name}: {problem}")
+            if _has_manifest_name(entry) or not entry.is_symlink():
+                raise NoInput(f"cannot read {name}: {problem}")
+            self._links.append((name, scope))
         elif entry.is_dir() and (entry.is_symlink() or (is_matched and not scope.checkout.contains(entry))):
             self._links.append((name, scope))
         elif entry.is_dir():
             self._add_directory(name, scope)
-        elif not (name.lower().endswith(SUFFIXES) or entry.name in KUSTOMIZATION_NAMES):
+        elif not _has_manifest_name(entry):
             self.skipped[name] = OTHER_FORMAT
         elif not entry.is_file():
             self.skipped[name] = Unchecked(Reason.NO_OBJECTS, "not a regular file")
@@ -205,6 +207,21 @@ class Listing:
         path = locate(name)
         self.found.setdefault(path, name)
         self.scopes.setdefault(path, scope)
+
+
+def _matches(pattern: str) -> list[str]:
+    """Return what a glob pattern matches, and the directories that may hide more. Reading those reports the cause."""
+    found = glob.glob(pattern, recursive=True)  # noqa: PTH207 (Path.glob takes no absolute patterns)
+    return sorted({*found, *lookup.closed_directories(pattern, recursive=True)})
+
+
+def _has_manifest_name(entry: Path) -> bool:
+    return entry.name.lower().endswith(SUFFIXES) or entry.name in KUSTOMIZATION_NAMES
+
+
+def reject_unreadable(error: OSError) -> NoReturn:
+    """Raise `NoInput` for a directory that cannot be listed. `os.walk` would skip it without this."""
+    raise NoInput(f"cannot read {relative_path(error.filename)}: {error.strerror}") from error
 
 
 def _sort_key(entry: Path) -> str:

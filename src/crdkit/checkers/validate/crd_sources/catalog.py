@@ -33,7 +33,8 @@ class Catalog:
         self._locate(GroupKind("", ""), "")
         directory = Path(self._template.partition("{")[0] + "x").parent
         if not sources.is_remote(template) and not directory.is_dir():
-            raise NoInput(f"the path {directory} does not exist")
+            problem = lookup.problem(directory)
+            raise NoInput(f"cannot read {directory}: {problem}" if problem else f"the path {directory} does not exist")
 
     def find(self, kind: GroupKind, versions: Collection[str], kube: KubeVersion) -> list[Input]:
         """Return a list with the CRD for a kind, or an empty list. Raises `NoInput` if its file is unreadable.

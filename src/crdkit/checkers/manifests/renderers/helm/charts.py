@@ -210,7 +210,7 @@ class Chart:
 
         If needed, Chart.yaml is yielded again at the end, declaring exactly the dependencies that are available.
         """
-        for parent, directories, names in os.walk(self.directory, followlinks=True):
+        for parent, directories, names in os.walk(self.directory, onerror=files.reject_unreadable, followlinks=True):
             place = Path(parent).relative_to(self.directory)
             directories[:] = [name for name in directories if not self.is_ignored(f"{(place / name).as_posix()}/")]
             for name in (*directories, *names):

@@ -4,6 +4,7 @@
 well as the defaults, and the other commands use only the defaults.
 """
 
+import errno
 import glob
 import itertools
 import os
@@ -85,6 +86,8 @@ def requested(tree: Tree, chart: Chart, patterns: Sequence[str]) -> list[tuple[P
         if tree.options.trusts_helm_values and files.is_pipe(Path(pattern)):
             return [Path(pattern)]  # Its resolved name would have the ID of this process.
         for root in (chart.directory, tree.working_directory):
+            if closed := next(lookup.closed_directories(pattern, root), None):
+                raise NoInput(f"cannot read {tree.name(root / closed)}: {os.strerror(errno.EACCES)}")
             if names := glob.glob(pattern, root_dir=root):  # noqa: PTH207
                 for directory in {(root / name).parent for name in names}:  # `locate` follows its links.
                     files.Checkout.around(directory).check(directory)
