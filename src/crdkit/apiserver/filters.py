@@ -168,11 +168,11 @@ def _storage_status(error: StorageError) -> StatusError:
 
 
 async def receive_rejected_secret(request: HttpRequest) -> None:
-    """Read the body of a rejected write of a Secret, unless its client is anonymous or waits for permission.
+    """Read the body of a rejected write of a Secret, unless its client is unknown or waits for "100 Continue".
 
     An operator that may not write a Secret often logs its values, and a trace can hide only those that it knows.
     """
-    is_known = request.authenticated_user not in (None, ANONYMOUS)
+    is_known = request.authenticated_user not in (None, ANONYMOUS) or request.expired_user
     is_write = request.method != "GET" and (request.info.group, request.info.resource) == ("", "secrets")
     if is_write and is_known and not request.headers.get(b"expect"):
         with suppress(TimeoutError, StatusError):  # The response stays the same if the body is late, cut or too large.

@@ -51,6 +51,14 @@ def test_json_in_base64_has_the_placeholder_of_its_value(value: str) -> None:
     assert redactor.text(base64.b64encode(value.encode()).decode()) == redactor.text(value) != value
 
 
+def test_rejected_secrets_do_not_push_out_stored_ones(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(secrets, "MAX_BYTES", 100_000)
+    values = known("stored-0-x")
+    for number in range(100):
+        values.add_secret({"stringData": {"key": f"value-{number}-x"}}, is_stored=False)
+    assert PLACEHOLDER.sub("*", values.redactor().text("stored-0-x value-0-x value-99-x")) == "* value-0-x *"
+
+
 def test_oldest_values_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(secrets, "MAX_BYTES", 50_000)
     values = known(*(f"value-{number}-x" for number in range(100)))
@@ -176,6 +184,7 @@ def test_an_annotation_of_a_secret_stays_if_it_is_a_setting(text: str) -> None:
     ("name", "text"),
     [
         *((name, "hunter") for name in ("previous-password", "password.example.com/admin", "example.com/mysql-root")),
+        *((name, "hunter") for name in ("webhook", "old-password-and-name")),
         *(("name", text) for text in ("correct-horse-battery", "db://app:hunter@db", "hunter2", "4711", "rose-bush")),
     ],
 )

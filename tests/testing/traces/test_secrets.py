@@ -90,6 +90,12 @@ def test_forbidden_write_of_a_secret(server: Server, http: httpx2.Client, output
     assert_hidden(PASSWORD, output())
 
 
+def test_secret_of_an_anonymous_client_is_not_read(server: Server, http: httpx2.Client) -> None:
+    del http.headers["Authorization"]
+    assert http.post(SECRETS, json=secret("anonymous-7x")).status_code == 403
+    assert not backend_of(server).trace.secrets.redactor().is_in("anonymous-7x")
+
+
 @pytest.mark.parametrize("header", ["Accept: */*", "Expect: 100-continue"])
 def test_forbidden_write_gets_its_response_without_its_body(server: Server, header: str) -> None:
     head = f"POST {SECRETS} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {server.token}\r\n"

@@ -47,8 +47,9 @@ _CERTIFICATE: Final = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]*+")
 _SCALAR: Final = re.compile(r"(?i:true|false|yes|no)|\d{1,3}|v?\d{1,3}(?:\.\d{1,3}){2}|\d{4}-\d\d-\d\dT[\d:.+Z-]{8,24}")
 """Matches a switch, a small number, a version or a time."""
 _TWO_WORDS: Final = re.compile(r"[A-Za-z][a-z]{1,11}(?:(?:[- ][a-z]|[A-Z])[a-z]{1,11})?")
-_SETTING_NAME: Final = re.compile(r"(?i:type|kind|format|encoding|mode|policy|hook|name|namespaces?|-by)$")
-"""Matches the end of a name under which words are no password. Under any other name, they may be one."""
+_SETTING_NAME: Final = re.compile(r"(?<![a-z])(?:type|kind|format|encoding|mode|policy|hook|name|namespaces?|by)$")
+"""Matches the last word of a name under which words are no password, unless it has a `_SUSPECT_WORD` too."""
+_SUSPECT_WORD: Final = re.compile(r"(?i:pass|pw|secret|token|key|auth|cred|pin|salt|hash|sum|prev|old|last|backup)")
 
 _API_VERSION: Final = re.compile(r"v\d(?:alpha|beta)\d")
 _RUN: Final = re.compile(r"[A-Za-z0-9]++")
@@ -66,7 +67,8 @@ def is_setting(name: str, text: str) -> bool:
     """Return whether an annotation is evidently no password: a scalar, or one or two words under a setting's name."""
     if _SCALAR.fullmatch(text):
         return True
-    return bool(_SETTING_NAME.search(name) and _TWO_WORDS.fullmatch(text)) and not looks_generated(text)
+    is_suspect = _SUSPECT_WORD.search(name.rpartition("/")[2]) or looks_generated(text)
+    return bool(_SETTING_NAME.search(name) and _TWO_WORDS.fullmatch(text)) and not is_suspect
 
 
 def looks_generated(text: str) -> bool:

@@ -102,6 +102,10 @@ class _Value(NamedTuple):
     data: bytes
 
 
+def _size_of(value: _Value) -> int:
+    return len(value.data) + _VALUE_BYTES
+
+
 class _Names:
     """The names of objects. A value that only repeats one is no secret, and hiding it would make a trace unreadable."""
 
@@ -288,6 +292,8 @@ class SecretValues:
         self._values: dict[_Value, bool] = {}
         """The values, and whether each has been added since `mark`."""
         self._pinned: set[_Value] = set()
+        self._unstored: set[_Value] = set()
+        """The values that only rejected writes have had. A client needs no permission to add these."""
         self.has_additions = False
         """Whether any value has been added since `mark`."""
         self._regroup()
@@ -312,7 +318,8 @@ class SecretValues:
                 self._regroup()
 
     def _regroup(self) -> None:
-        self._size = sum(len(value.data) + _VALUE_BYTES for value in self._values)
+        self._size = sum(map(_size_of, self._values))
+        self._unstored &= self._values.keys()
         self._groups: list[_Group] = []
         self._ungrouped = [*self._tokens, *self._values]
         self._redactor: Redactor | None = None
@@ -346,7 +353,7 @@ class SecretValues:
                 if len(word) >= MIN_LENGTH and word.isalpha() and _WORD.fullmatch(word.decode()):
                     self._names.add(_Sort.NAME_PART, word)
 
-    def add_secret(self, secret: Json) -> None:
+    def add_secret(self, secret: Json, *, is_stored: bool = True) -> None:
         """Remember the values of a Secret or of a patch for one, which need not be valid."""
         from crdkit.apiserver.trace.passwords import is_password_key
 
@@ -354,26 +361,39 @@ class SecretValues:
         public = "/".join(string_at(secret, "metadata", name) for name in ("namespace", "name"))
         for key, data in islice(_values(secret), _MAX_KEYS):
             if _may_be_secret(stripped := data.strip()) and stripped not in public.encode(errors="replace"):
-                self._add(_Value(_Sort.PASSWORD if is_password_key(key) else _Sort.VALUE, stripped))
+                self._add(
+                    _Value(_Sort.PASSWORD if is_password_key(key) else _Sort.VALUE, stripped), is_stored=is_stored
+                )
 
-    def _add(self, value: _Value) -> None:
+    def _add(self, value: _Value, *, is_stored: bool = True) -> None:
         with _lock:
             is_new = value not in self._values
             self._values[value] = self.has_additions = True
             if _is_pinning.is_set():
                 self._pinned.add(value)
+            if is_stored:
+                self._unstored.discard(value)
+            elif is_new:
+                self._unstored.add(value)
             if not is_new:
                 return
-            self._size += len(value.data) + _VALUE_BYTES
+            self._size += _size_of(value)
             self._ungrouped.append(value)
             self._redactor = None
             if self._size > MAX_BYTES:
-                while self._size > MAX_BYTES * 3 // 4:
-                    oldest = next(iter(self._values))
-                    del self._values[oldest]
-                    self._pinned.discard(oldest)
-                    self._size -= len(oldest.data) + _VALUE_BYTES
-                self._regroup()
+                self._forget_oldest()
+
+    def _forget_oldest(self) -> None:
+        """Free a quarter of the limit. If rejected writes have filled half of it, only their values are forgotten."""
+        quarter = MAX_BYTES // 4
+        excess = self._size - MAX_BYTES + quarter
+        unstored = [value for value in self._values if value in self._unstored]
+        for value in unstored if sum(map(_size_of, unstored)) > excess + quarter else list(self._values):
+            del self._values[value]
+            self._pinned.discard(value)
+            if (excess := excess - _size_of(value)) <= 0:
+                break
+        self._regroup()
 
     def exported(self) -> set[tuple[str, str]]:
         """Return all values and names in a form for JSON, from which `add_exported` restores them."""

@@ -143,7 +143,7 @@ class Trace:
     def add_unstored(self, kind: Json, content: Json) -> None:
         """Take note of an object or a patch that was rejected or is yet to be sent. Messages may quote it."""
         if self.keeps_entries and kind == SECRET.kind:
-            self.secrets.add_secret(content)
+            self.secrets.add_secret(content, is_stored=False)
 
     def claim(self, revision: Revision, subject: Subject) -> None:
         """Attribute the change with a revision to the current request, and give it the current reason."""
