@@ -94,4 +94,4 @@ def test_wait_for_deletion_fails_for_an_object_that_never_existed(server: Server
     for name, namespace in (("typo", "default"), ("a", "kube-public")):
         with pytest.raises(AssertionError, match=f"deletion of Kite {name}: it has never existed"):
             server.wait_for_deletion("Kite", name, namespace=namespace)
-        assert f"Kite {namespace}/{name}: the test waited" in server.summary()
+        assert f"Kite {namespace}/{name}: the last read" in server.summary()

@@ -226,10 +226,10 @@ class Client:
         """
         timeout = self._wait_for_kind(kind, timeout)
         path = self._object_path(kind, namespace, name)
+        if not self._backend.call(self._may_have_existed, self._resolve(kind), namespace or "default", name):
+            self.request("GET", path)  # The summary then has this object as the one that was read last.
+            raise AssertionError(f"cannot wait for the deletion of {kind} {name}: it has never existed")
         with self._recorded_wait(self._subject(kind, namespace or "default", name), "for its deletion", "get"):
-            if not self._backend.call(self._may_have_existed, self._resolve(kind), namespace or "default", name):
-                self.request("GET", path)  # The trace then has the 404.
-                raise AssertionError(f"cannot wait for the deletion of {kind} {name}: it has never existed")
             for _ in waiting.attempts(timeout):
                 if (obj := self._find(path)) is None:
                     return

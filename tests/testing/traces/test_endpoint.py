@@ -91,6 +91,19 @@ def test_an_object_that_a_service_account_has_created_in_the_test_is_used(http: 
     assert "422 update ConfigMap default/a" in http.get("/crdkit/summary", params={"since": since}).text
 
 
+def test_a_new_object_of_the_operator_is_no_use_of_an_old_one_with_its_name(http: httpx2.Client) -> None:
+    path = "/api/v1/namespaces/default"
+    headers = {"Impersonate-User": "system:serviceaccount:a:b", "Impersonate-Group": "system:masters"}
+    http.post(f"{path}/configmaps", json={"metadata": {"name": "a"}, "immutable": True})
+    for _ in ("earlier test", "this test"):
+        http.get("/version")
+        since = time.time()
+        http.post(f"{path}/secrets", json={"metadata": {"name": "a"}}, headers=headers)
+        assert http.put(f"{path}/configmaps/a", json={"metadata": {"name": "a"}}, headers=headers).status_code == 422
+        http.delete(f"{path}/secrets/a", headers=headers)
+    assert "422 update" not in http.get("/crdkit/summary", params={"since": since}).text
+
+
 def test_a_read_by_the_operator_is_no_use_by_the_test(server: Server, http: httpx2.Client) -> None:
     server.apply(kite())
     for _ in ("earlier test", "this test"):

@@ -199,8 +199,10 @@ def test_404s_of_another_client_during_a_wait_are_counted(trace: SectionBuilder)
     assert ["by operator, 2 times" in fact.text for fact in facts] == [True]
 
 
-def test_read_with_which_a_watch_begins_keeps_that_of_another_client(trace: SectionBuilder) -> None:
-    trace.request(0, "get", name="result")
+@pytest.mark.parametrize("verbs", [["get"], ["get", "watch"]])
+def test_read_with_which_a_watch_begins_keeps_that_of_another_client(trace: SectionBuilder, verbs: list[str]) -> None:
+    for position, verb in enumerate(verbs):
+        trace.request(position / 100, verb, name="result")
     trace.request(1, "get", client="operator")
     trace.request(1.01, "watch", client="operator")
     assert any(line.endswith(" default/result: the last read by suite") for line in trace.summary())

@@ -75,9 +75,11 @@ class _Used:
     """The objects that a test has read, created or edited, by their names, and those that they own at any depth."""
 
     def __init__(self, entries: Sequence[Kept], registry: Registry) -> None:
-        requests = (kept.entry for kept in entries if isinstance(kept.entry, RequestEntry))
+        requests = [kept.entry for kept in entries if isinstance(kept.entry, RequestEntry)]
         self._names = {request.name for request in requests if _uses_object(request)}
         self._registry = registry
+        self._created = {self.named(request) for request in requests if request.code == 201 and request.changed}
+        """What is new in the test, also by a ServiceAccount. Others with such a name may be old."""
         events = (kept.entry.event for kept in entries if isinstance(kept.entry, ChangeEntry))
         self._deleted = {event.key: event.previous for event in events if not event.value}
         self._owners: dict[_Target, list[_Target]] = {}
@@ -86,7 +88,7 @@ class _Used:
         """Return whether any of some objects is one of them."""
         pending, seen = list(targets), set()
         while pending:
-            if (target := pending.pop()).name in self._names:
+            if (target := pending.pop()).name in self._names or target in self._created:
                 return True
             if target not in seen:  # Objects can own each other.
                 seen.add(target)
@@ -127,9 +129,8 @@ def readable_entry(registry: Registry, key: str) -> Entry | None:
 
 def _uses_object(request: RequestEntry) -> bool:
     is_edit = request.changed and request.info.subresource != "status"
-    if request.user.startswith(SERVICE_ACCOUNT):  # An operator reads and edits old objects too, but this one is new.
-        return request.code == 201 and not request.info.subresource
-    return bool(request.name) and (request.info.verb == "get" or is_edit)
+    is_operator = request.user.startswith(SERVICE_ACCOUNT)
+    return bool(request.name) and not is_operator and (request.info.verb == "get" or is_edit)
 
 
 def _sent_owners(request: RequestEntry) -> Sequence[Json]:

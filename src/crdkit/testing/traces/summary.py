@@ -32,7 +32,6 @@ TITLE: Final = "what the API server saw"
 MAX_LINES: Final = 30
 MAX_LINE_LENGTH: Final = 600
 """Enough for a whole validation error or failed webhook call, which has its cause in the middle."""
-_MAX_WAITS: Final = 3
 _MIN_SHARE_OF_LONGEST: Final = 0.25
 _LEAD_SECONDS: Final = 0.5
 """An operator reacts to a test's write before the test has begun to wait."""
@@ -138,7 +137,7 @@ def _longest(periods: Sequence[Period]) -> list[Period]:
     others = [period for period in others if period.has_failed or period.seconds >= minimum]
     # KUTTL reads all objects of an assertion for the same time, although one of them is missing.
     others.sort(key=lambda period: (not period.has_failed, not period.has_failed_read))
-    return sorted([first, *others[: _MAX_WAITS - 1]], key=lambda period: -period.seconds)
+    return sorted([first, *others[: waits.MAX_SHOWN - 1]], key=lambda period: -period.seconds)
 
 
 def _last_reads(clients: Sequence[waits.Clients], periods: Sequence[Period]) -> list[Period]:
@@ -151,7 +150,7 @@ def _last_reads(clients: Sequence[waits.Clients], periods: Sequence[Period]) -> 
     end = max(period.end for period in periods)
     awaited_ids = {period.target.object_id for period in periods}
     later = (read for read in reads[-1:] if read.end > end and read.target.object_id not in awaited_ids)
-    return [read for read in later if read.source.section.failure and len(periods) < _MAX_WAITS]
+    return [read for read in later if read.source.section.failure and len(periods) < waits.MAX_SHOWN]
 
 
 def _is_read_of(period: Period, finding: Finding) -> bool:

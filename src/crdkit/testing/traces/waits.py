@@ -23,6 +23,8 @@ from crdkit.testing.traces.reading import Section
 _MIN_READS: Final = 3
 _MIN_SECONDS: Final = 0.8
 """The shortest wait, and the shortest pause that ends one. Gomega's Eventually gives up after a second by default."""
+MAX_SHOWN: Final = 3
+"""How many waits or last reads a summary has."""
 _MAX_VARIATION: Final = 1.5
 """The factor by which two intervals of a poll may differ."""
 _MIN_REGULAR: Final = 1 / 2
@@ -120,16 +122,16 @@ class Clients:
                 yield from self._polls(run)
 
     def last_reads(self) -> list[Period]:
-        """Return the last read of the test's own methods, and that of another client if it came later."""
+        """Return the last read of the test's own methods, and those of other clients that came later."""
         reads: list[Request | Wait] = [reads[-1] for reads in self._series]
         reads += (wait for wait in self._index.section.waits if wait.verb)
         by_test = grouped(sorted(reads, key=TIME), lambda read: _client_of(read)[1] == Origin.TEST)
         found = [by_test[is_test][-1] for is_test in (True, False) if is_test in by_test]
         # An operator in the test's process can read after it, so the earlier read stays if it is of one object.
         found = found[:1] if found and found[-1].time < found[0].time else found
-        # An operator's watch of its configuration begins like kubectl wait, so it replaces no other client's read.
-        if (named := max(self._last_named, key=TIME, default=None)) and all(read.time < named.time for read in found):
-            found = [*(read for read in found if not is_same_client(read, named)), named]
+        # An operator's watch of its configuration begins like kubectl wait, so other clients' objects stay beside it.
+        later = sorted((named for named in self._last_named if all(read.time < named.time for read in found)), key=TIME)
+        found = sorted({_client_of(read): read for read in (*found, *later)}.values(), key=TIME)[-MAX_SHOWN:]
         distinct = {read.object_id: read for read in found if read.name or read is found[-1]}
         return [
             Period(self._index, read, read.time, read.time, 1, self._index.next_change(read.object_id, read.time))
