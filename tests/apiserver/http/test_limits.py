@@ -43,7 +43,7 @@ def test_long_url_returns_414(client: Client) -> None:
     client.request("GET /version?timeout=" + "1s" * 30_000)
     assert client.read_response()[0] == 200
     client.request("GET /version?timeout=" + "1s" * 33_000)
-    assert client.read_head()[0] == 414
+    assert client.file.readline() == b"HTTP/1.1 414 Request URI Too Long\r\n"
 
 
 def test_rejected_request_is_freed_without_a_garbage_collection(client: Client) -> None:
