@@ -51,6 +51,12 @@ def test_json_in_base64_has_the_placeholder_of_its_value(value: str) -> None:
     assert redactor.text(base64.b64encode(value.encode()).decode()) == redactor.text(value) != value
 
 
+def test_unencoded_password_that_is_valid_base64_is_found_in_base64() -> None:
+    values = SecretValues()
+    values.add_secret({"data": {"password": "q7Lx9vTz2RbK4mWp"}})
+    assert PLACEHOLDER.fullmatch(values.redactor().text(base64.b64encode(b"q7Lx9vTz2RbK4mWp").decode()))
+
+
 def test_rejected_secrets_do_not_push_out_stored_ones(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(secrets, "MAX_BYTES", 100_000)
     values = known("stored-0-x")

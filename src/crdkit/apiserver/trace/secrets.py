@@ -46,6 +46,8 @@ _SWITCHES: Final = frozenset([b"enabled", b"disabled", b"required", b"optional"]
 """What follows a key such as ``require-token`` in a configuration file, and is no password."""
 _WORD: Final = re.compile(r"[A-Za-z][a-z]{5,11}")
 """Matches a value that may be an ordinary word, such as a user's name."""
+_UNENCODED: Final = re.compile(rb"[A-Za-z0-9+/]{8,64}")
+"""Matches base64 that may be a password itself."""
 _MAX_NAMES: Final = 10_000
 _MAX_KEYS: Final = 1000
 """How many values of one Secret are remembered, so that its write does not hold up other clients."""
@@ -463,7 +465,12 @@ def _values(secret: Json) -> Iterator[tuple[str, bytes]]:
     for path, content in fields:
         for inner, value in paths.scalars(content) if path[:1] in (["data"], ["stringData"]) else ():
             is_encoded = path[0] == "data" and isinstance(value, str)
-            yield str([*path, *inner][-1]), _decoded(value) if is_encoded else str(value).encode(errors="replace")
+            key, written = str([*path, *inner][-1]), str(value).encode(errors="replace")
+            data = _decoded(value) if is_encoded else written
+            yield key, data
+            # A password that an operator has not encoded can be valid base64 by chance, and then decodes to noise.
+            if data != written and _UNENCODED.fullmatch(written) and not data.isascii():
+                yield key, written
 
 
 def _decoded(value: str) -> bytes:
