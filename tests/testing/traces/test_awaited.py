@@ -35,7 +35,7 @@ def test_deployment_that_is_read_for_minutes_comes_before_the_errors_of_the_clea
         "Waited for:",
         "Deployment default/web: read 75 times in 148.0s by suite",
         "created with spec.replicas = 1 (create by operator)",
-        "The object was not written during the wait. No watch received the last change.",
+        "The object was not written between these reads. No watch received the last change.",
         "Facts:",
         "501 get /proxy Node a by suite: no",
     ]
@@ -71,7 +71,7 @@ def test_rejections_are_counted_together_only_if_they_have_the_same_fields(trace
         trace.request(time / 10, "update", 409, "operator", attempted=[{"path": path, "new": 1}])
     trace.poll(1, 5)
     assert details(trace)[1:3] == [
-        "rejected with 409: status.phase = 1 (update by operator, 2 times in all)",
+        "rejected with 409: status.phase = 1 (update by operator, 2 times so far)",
         "rejected with 409: status.url = 1 (update by operator)",
     ]
 
@@ -82,8 +82,8 @@ def test_writes_that_change_nothing_are_counted_and_are_writes(trace: SectionBui
         trace.request(time, "patch", client="operator", emptyPatch=True)
     trace.poll(1, 5)
     assert details(trace)[1:] == [
-        "changed nothing, since the patch was empty (patch by operator, 2 times in all)",
-        "The object did not change during the wait. No watch received the last change.",
+        "changed nothing, since the patch was empty (patch by operator, 2 times so far)",
+        "The object did not change between these reads. No watch received the last change.",
     ]
 
 
@@ -92,7 +92,7 @@ def test_watch_that_received_the_last_change(trace: SectionBuilder) -> None:
     trace.add("delivery", 0, client="operator", name="", revisions=[trace.revision])
     trace.poll(1, 5)
     assert (
-        details(trace)[-1] == "The object was not written during the wait. The last change reached a watch of operator."
+        details(trace)[-1] == "The object was not written between these reads. The last change reached a watch of operator."
     )
 
 
@@ -122,7 +122,7 @@ def test_nothing_is_denied_if_the_trace_lacks_entries() -> None:
     trace.poll(1, 5)
     trace.poll(1, 5, code=404, name="b")
     text = "\n".join(trace.summary())
-    assert "The trace is incomplete, and has no change during the wait." in text
+    assert "The trace is incomplete, and has no change between these reads." in text
     assert "the trace does not show what became of it" in text
     assert "Nothing" not in text
     assert "nobody" not in text
@@ -138,7 +138,7 @@ def test_delivery_is_not_denied_if_some_were_only_counted(trace: SectionBuilder)
 def test_write_to_an_extension_server_is_not_said_to_change_nothing(trace: SectionBuilder) -> None:
     trace.request(2, "update", manager="")
     trace.poll(1, 5)
-    assert details(trace) == ["The trace is incomplete, and has no change during the wait."]
+    assert details(trace) == ["The trace is incomplete, and has no change between these reads."]
 
 
 def test_missing_object_is_shown_with_similar_ones_and_with_the_edit_before_it(trace: SectionBuilder) -> None:
@@ -207,7 +207,7 @@ def test_list_shows_the_writes_of_its_objects_alone(trace: SectionBuilder) -> No
     trace.poll(2, 5, **LIST)
     assert details(trace) == [
         'default/web: created with metadata.labels.app = "web" (create by operator)',
-        "Nothing in the list was written during the wait. No watch received the last change.",
+        "Nothing in the list was written between these reads. No watch received the last change.",
         "Not in the list: db has the label app=db.",
     ]
 

@@ -191,6 +191,14 @@ def test_read_with_which_kubectl_wait_begins_can_be_the_last(trace: SectionBuild
     assert trace.summary()[1].endswith(" default/a: the last read by suite")
 
 
+def test_wait_of_a_cleanup_does_not_replace_an_earlier_one(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(1, 3)
+    trace.write(3.1, {"metadata": {"deletionTimestamp": "2027-01-08T09:04:58Z"}}, "suite", verb="delete")
+    trace.poll(3.2, 6.2)
+    assert sorted(round(wait.seconds) for wait in summary.summarize([trace.build(7)]).waits) == [2, 3]
+
+
 def test_404s_of_another_client_during_a_wait_are_counted(trace: SectionBuilder) -> None:
     trace.poll(1, 5, code=404)
     for time in (0, 2.2):

@@ -230,8 +230,8 @@ def _describe_write(write: _Write, subject: str, skipped: int = 0) -> str:
     repeats = ""
     if isinstance(line, Request):
         action += " with an unknown name" if line.verb == "create" and not line.name else ""
-        # Other writes may lie between them.
-        repeats = times(write.lines) + (" in all" if len(write.lines) > 1 else "")
+        # Other writes may lie between them, and more may follow the wait.
+        repeats = times(write.lines) + (" so far" if len(write.lines) > 1 else "")
     tail = f" ({action} by {program_of(line)}{repeats})"
     return f"{clock(line.time)} {head}{_effect(line, TEXT_LENGTH - len(head) - len(tail))}{tail}"
 
@@ -343,14 +343,16 @@ def _about_silence(period: Period, object_ids: Sequence[ObjectId]) -> Iterator[s
     last = max(changes, key=TIME, default=None)
     if last and last.time > period.start:
         return
+    # Under envtest, an edit by the operator ends a poll as one by the test does, so the test may have waited longer.
+    when = "between these reads" if period.reads else "during the wait"
     if not all(index.has_all_changes(object_id, period.start) for object_id in object_ids):
-        yield "The trace is incomplete, and has no change during the wait."
+        yield f"The trace is incomplete, and has no change {when}."
         return
     has_writes = any(request.time > period.start for request in _requests(period, object_ids))
     if period.target.name:
-        silence = f"The object {'did not change' if has_writes else 'was not written'} during the wait."
+        silence = f"The object {'did not change' if has_writes else 'was not written'} {when}."
     else:
-        silence = f"Nothing in the list {'changed' if has_writes else 'was written'} during the wait."
+        silence = f"Nothing in the list {'changed' if has_writes else 'was written'} {when}."
     yield f"{silence} {_describe_delivery(last, index, 'the last change')}" if last else silence
 
 

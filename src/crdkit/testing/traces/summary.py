@@ -9,8 +9,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.trace.entries import Category
-from crdkit.apiserver.trace.lines import Note, Request, Wait
+from crdkit.apiserver.trace.lines import Note, ObjectId, Request, Wait
 from crdkit.checkers.public import escaping
 from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
 from crdkit.testing.traces.controllers import NO_COLLECTOR, NOT_SIMULATED
@@ -128,7 +129,7 @@ def _longest(periods: Sequence[Period]) -> list[Period]:
     failed = sorted((period for period in candidates if period.has_failed), key=lambda period: -period.end)
     remaining = sorted((period for period in candidates if not period.has_failed), key=lambda period: -period.seconds)
     ordered = failed + remaining
-    distinct = [same[0] for same in grouped(ordered, lambda period: period.target.object_id).values()]
+    distinct = [same[0] for same in grouped(ordered, _aim).values()]
     if not distinct:
         return []
     first, *others = distinct
@@ -138,6 +139,12 @@ def _longest(periods: Sequence[Period]) -> list[Period]:
     # KUTTL reads all objects of an assertion for the same time, although one of them is missing.
     others.sort(key=lambda period: (not period.has_failed, not period.has_failed_read))
     return sorted([first, *others[: waits.MAX_SHOWN - 1]], key=lambda period: -period.seconds)
+
+
+def _aim(period: Period) -> tuple[ObjectId, bool]:
+    """Return the object of a wait, and whether it was being deleted. The wait of a cleanup must not replace another."""
+    object_id = period.target.object_id
+    return object_id, bool(string_at(period.source.state(object_id, period.start), "metadata", "deletionTimestamp"))
 
 
 def _last_reads(clients: Sequence[waits.Clients], periods: Sequence[Period]) -> list[Period]:
