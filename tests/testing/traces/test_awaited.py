@@ -92,7 +92,8 @@ def test_watch_that_received_the_last_change(trace: SectionBuilder) -> None:
     trace.add("delivery", 0, client="operator", name="", revisions=[trace.revision])
     trace.poll(1, 5)
     assert (
-        details(trace)[-1] == "The object was not written between these reads. The last change reached a watch of operator."
+        details(trace)[-1]
+        == "The object was not written between these reads. The last change reached a watch of operator."
     )
 
 

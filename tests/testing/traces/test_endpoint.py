@@ -66,7 +66,7 @@ def test_retry_for_an_earlier_object_counts_only_if_the_test_uses_that(
         http.get(f"{KITES}/owner")
     http.post(KITES, json=child)
     text = http.get("/crdkit/summary", params={"since": since}).text
-    assert ("default/child" in text, "those from before this test (1)" in text) == (is_used, not is_used)
+    assert ("default/child" in text, "continue from before this test (1)" in text) == (is_used, not is_used)
     assert "no rejected request" not in text
 
 
@@ -102,6 +102,18 @@ def test_a_new_object_of_the_operator_is_no_use_of_an_old_one_with_its_name(http
         assert http.put(f"{path}/configmaps/a", json={"metadata": {"name": "a"}}, headers=headers).status_code == 422
         http.delete(f"{path}/secrets/a", headers=headers)
     assert "422 update" not in http.get("/crdkit/summary", params={"since": since}).text
+
+
+@pytest.mark.parametrize(("name", "is_shown"), [("a/status", False), ("a", True), ("never-created/status", True)])
+def test_late_edit_of_an_object_that_an_earlier_test_deleted(
+    server: Server, http: httpx2.Client, name, is_shown
+) -> None:
+    server.apply(kite())
+    server.delete("Kite", "a")
+    http.get("/version")
+    since = time.time()
+    http.patch(f"{KITES}/{name}", json={}, headers={"Content-Type": "application/merge-patch+json"})
+    assert ("404 patch " in http.get("/crdkit/summary", params={"since": since}).text) == is_shown
 
 
 def test_a_read_by_the_operator_is_no_use_by_the_test(server: Server, http: httpx2.Client) -> None:

@@ -49,15 +49,18 @@ class Scope(NamedTuple):
         return (subject.name if subject.resource == "namespaces" else subject.namespace) in ("", self.namespace)
 
     def _is_leftover(self, entry: AnyEntry, trace: Trace, used: _Used) -> bool:
-        """Return whether an entry repeats an earlier rejection or Event, for an object that the test has not used."""
+        """Return whether an entry continues the work of an earlier test, on an object that this one has not used."""
         if isinstance(entry, ChangeEntry) and entry.subject and entry.subject.kind == "Event":
             if (previous := entry.event.previous) is None:
                 return False
             involved = mapping_at(json.decode(previous.value), "involvedObject")
             return not used.includes(used.referred([involved], string_at(involved, "namespace")))
-        if not isinstance(entry, RequestEntry) or entry.code < 400 or trace.first_rejection(entry) >= self.since:
+        if not isinstance(entry, RequestEntry) or entry.code < 400:
             return False
-        target, owners = used.named(entry), _sent_owners(entry)
+        target = used.named(entry)
+        if trace.first_rejection(entry) >= self.since and not _is_late_edit(entry, target, trace, used):
+            return False
+        owners = _sent_owners(entry)
         # Only its owner says whom a new object is for, and the body of most forbidden requests is not read.
         has_object = bool(owners or (entry.info.name and (entry.code == 404 or used.stored(target))))
         return has_object and not used.includes([target, *used.referred(owners, entry.info.namespace)])
@@ -125,6 +128,14 @@ def readable_entry(registry: Registry, key: str) -> Entry | None:
     """Return the object at a storage key, or None if there is none or it cannot be read."""
     # A list leaves out an object that cannot be read, for which get() would raise an error.
     return next((entry for entry in registry.cache.list(key, limit=1).entries if entry.key == key), None)
+
+
+def _is_late_edit(request: RequestEntry, target: _Target, trace: Trace, used: _Used) -> bool:
+    """Return whether a request is an operator's edit of an object that was deleted before the test."""
+    is_of_operator = request.info.subresource == "status" or request.user.startswith(SERVICE_ACCOUNT)
+    if not (request.code == 404 and is_of_operator and request.info.verb in ("update", "patch") and target.resource):
+        return False
+    return not used.stored(target) and trace.may_have_deleted(target.resource.info.key(target.namespace, target.name))
 
 
 def _uses_object(request: RequestEntry) -> bool:

@@ -115,7 +115,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
     if omitted := sum(section.omitted for section in sections):
         omissions.append(f"{omitted:,} old entries that no longer fitted into the trace")
     if leftovers := sum(section.leftovers for section in sections):
-        omissions.append(f"rejections and Events that repeat those from before this test ({leftovers:,})")
+        omissions.append(f"rejections and Events that continue from before this test ({leftovers:,})")
     if not all(section.is_complete for section in sections):
         omissions.append("what happened after the trace was cut off, as when a server is killed")
     return Summary(periods, [topic for topic in topics if topic.facts], omissions)
