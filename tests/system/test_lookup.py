@@ -70,6 +70,11 @@ def test_pattern_does_not_skip_a_directory_unless_it_is_excluded(tmp_path, crdki
     assert crdkit("validate", pattern, "--exclude", "locked", mode=mode).returncode == 0
 
 
+def test_closed_directory_is_no_match_of_a_pattern(tmp_path, crdkit):
+    (tmp_path / "a.yaml").write_text(CONFIG_MAP)
+    assert "*/typo.yaml does not exist" in crdkit("validate", "a.yaml", "*/typo.yaml", "--exclude", "locked").stderr
+
+
 @pytest.mark.slow
 @Requirement.HELM.skip_unless(shutil.which("helm"))
 @pytest.mark.parametrize("options", [[], ["--helm-values", "*/values.yaml"]])

@@ -161,11 +161,16 @@ class Listing:
                 self._add_file(path, scope)
         elif problem := lookup.problem(Path(path)):
             raise NoInput(f"cannot read {path}: {problem}")
-        elif matched := _matches(path):
-            for entry in matched:
-                self._add_entry(Path(entry), self._scope(entry, path), is_matched=True)
         else:
-            raise NoInput(f"the path {path} does not exist")
+            self._add_matches(path)
+
+    def _add_matches(self, pattern: str) -> None:
+        matched = glob.glob(pattern, recursive=True)  # noqa: PTH207 (Path.glob takes no absolute patterns)
+        # Adding a closed directory reports why it cannot be read, unless it is excluded.
+        for entry in sorted({*matched, *lookup.closed_directories(pattern, recursive=True)}):
+            self._add_entry(Path(entry), self._scope(entry, pattern), is_matched=True)
+        if not matched:
+            raise NoInput(f"the path {pattern} does not exist")
 
     def _add_directory(self, directory: str, scope: Scope) -> None:
         if real(directory) in self.directories:
@@ -207,12 +212,6 @@ class Listing:
         path = locate(name)
         self.found.setdefault(path, name)
         self.scopes.setdefault(path, scope)
-
-
-def _matches(pattern: str) -> list[str]:
-    """Return what a glob pattern matches, and the directories that may hide more. Reading those reports the cause."""
-    found = glob.glob(pattern, recursive=True)  # noqa: PTH207 (Path.glob takes no absolute patterns)
-    return sorted({*found, *lookup.closed_directories(pattern, recursive=True)})
 
 
 def _has_manifest_name(entry: Path) -> bool:
