@@ -57,6 +57,13 @@ def test_unencoded_password_that_is_valid_base64_is_found_in_base64() -> None:
     assert PLACEHOLDER.fullmatch(values.redactor().text(base64.b64encode(b"q7Lx9vTz2RbK4mWp").decode()))
 
 
+def test_binary_values_count_once_towards_the_keys_of_a_secret(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(secrets, "_MAX_KEYS", 2)
+    values = SecretValues()
+    values.add_secret({"data": {"key": "q7Lx9vTz2RbK4mWp"}, "stringData": {"password": "tulip-9x"}})
+    assert values.redactor().is_in("tulip-9x")
+
+
 def test_rejected_secrets_do_not_push_out_stored_ones(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(secrets, "MAX_BYTES", 100_000)
     values = known("stored-0-x")

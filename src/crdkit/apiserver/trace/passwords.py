@@ -47,7 +47,7 @@ _CERTIFICATE: Final = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]*+")
 _SCALAR: Final = re.compile(r"(?i:true|false|yes|no)|\d{1,3}|v?\d{1,3}(?:\.\d{1,3}){2}|\d{4}-\d\d-\d\dT[\d:.+Z-]{8,24}")
 """Matches a switch, a small number, a version or a time."""
 _TWO_WORDS: Final = re.compile(r"[A-Za-z][a-z]{1,11}(?:(?:[- ][a-z]|[A-Z])[a-z]{1,11})?")
-_SETTING_NAME: Final = re.compile(r"(?<![a-z])(?:type|kind|format|encoding|mode|policy|hook|name|namespaces?|by)$")
+_SETTING_NAME: Final = re.compile(r"(?<![a-z])(?:type|kind|format|encoding|mode|policy|hook|name|namespaces?)$|-by$")
 """Matches the last word of a name under which words are no password, unless it has a `_SUSPECT_WORD` too."""
 _SUSPECT_WORD: Final = re.compile(r"(?i:pass|pw|secret|token|key|auth|cred|pin|salt|hash|sum|prev|old|last|backup)")
 

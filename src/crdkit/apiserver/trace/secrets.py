@@ -46,8 +46,8 @@ _SWITCHES: Final = frozenset([b"enabled", b"disabled", b"required", b"optional"]
 """What follows a key such as ``require-token`` in a configuration file, and is no password."""
 _WORD: Final = re.compile(r"[A-Za-z][a-z]{5,11}")
 """Matches a value that may be an ordinary word, such as a user's name."""
-_UNENCODED: Final = re.compile(rb"[A-Za-z0-9+/]{8,64}")
-"""Matches base64 that may be a password itself."""
+_MAX_UNENCODED_BYTES: Final = 48
+"""What a password of 64 characters decodes to."""
 _MAX_NAMES: Final = 10_000
 _MAX_KEYS: Final = 1000
 """How many values of one Secret are remembered, so that its write does not hold up other clients."""
@@ -361,7 +361,7 @@ class SecretValues:
 
         # The user in postgres-credentials is often postgres, and the Secret of a token has the name of its namespace.
         public = "/".join(string_at(secret, "metadata", name) for name in ("namespace", "name"))
-        for key, data in islice(_values(secret), _MAX_KEYS):
+        for key, data in _with_unencoded(islice(_values(secret), _MAX_KEYS)):
             if _may_be_secret(stripped := data.strip()) and stripped not in public.encode(errors="replace"):
                 self._add(
                     _Value(_Sort.PASSWORD if is_password_key(key) else _Sort.VALUE, stripped), is_stored=is_stored
@@ -465,12 +465,18 @@ def _values(secret: Json) -> Iterator[tuple[str, bytes]]:
     for path, content in fields:
         for inner, value in paths.scalars(content) if path[:1] in (["data"], ["stringData"]) else ():
             is_encoded = path[0] == "data" and isinstance(value, str)
-            key, written = str([*path, *inner][-1]), str(value).encode(errors="replace")
-            data = _decoded(value) if is_encoded else written
-            yield key, data
-            # A password that an operator has not encoded can be valid base64 by chance, and then decodes to noise.
-            if data != written and _UNENCODED.fullmatch(written) and not data.isascii():
-                yield key, written
+            yield str([*path, *inner][-1]), _decoded(value) if is_encoded else str(value).encode(errors="replace")
+
+
+def _with_unencoded(values: Iterable[tuple[str, bytes]]) -> Iterator[tuple[str, bytes]]:
+    """Yield some keys and values, and also the base64 of each value that may be a password which nobody has encoded.
+
+    Such a password can be valid base64 by chance, and then decodes to noise.
+    """
+    for key, data in values:
+        yield key, data
+        if len(data) <= _MAX_UNENCODED_BYTES and len(data) % 3 == 0 and not data.isascii():
+            yield key, base64.b64encode(data)
 
 
 def _decoded(value: str) -> bytes:
