@@ -73,6 +73,11 @@ class _Target(NamedTuple):
     namespace: str
     name: str
 
+    @property
+    def key(self) -> str:
+        """The storage key, which is the same in all versions, or the empty string if there is none."""
+        return self.resource.info.key(self.namespace, self.name) if self.resource and self.resource.info.prefix else ""
+
 
 class _Used:
     """The objects that a test has read, created or edited, by their names, and those that they own at any depth."""
@@ -81,9 +86,9 @@ class _Used:
         requests = [kept.entry for kept in entries if isinstance(kept.entry, RequestEntry)]
         self._names = {request.name for request in requests if _uses_object(request)}
         self._registry = registry
-        self._created = {self.named(request) for request in requests if request.code == 201 and request.changed}
-        """What is new in the test, also by a ServiceAccount. Others with such a name may be old."""
-        events = (kept.entry.event for kept in entries if isinstance(kept.entry, ChangeEntry))
+        events = [kept.entry.event for kept in entries if isinstance(kept.entry, ChangeEntry)]
+        self._created = {event.key for event in events if event.previous is None}
+        """The keys of what is new in the test, whoever has created it."""
         self._deleted = {event.key: event.previous for event in events if not event.value}
         self._owners: dict[_Target, list[_Target]] = {}
 
@@ -91,7 +96,7 @@ class _Used:
         """Return whether any of some objects is one of them."""
         pending, seen = list(targets), set()
         while pending:
-            if (target := pending.pop()).name in self._names or target in self._created:
+            if (target := pending.pop()).name in self._names or target.key in self._created:
                 return True
             if target not in seen:  # Objects can own each other.
                 seen.add(target)
@@ -111,10 +116,7 @@ class _Used:
 
     def stored(self, target: _Target) -> Entry | None:
         """Return an object as it is now, or as it was when the test deleted it."""
-        if target.resource is None or not target.resource.info.prefix:
-            return None
-        key = target.resource.info.key(target.namespace, target.name)
-        return readable_entry(self._registry, key) or self._deleted.get(key)
+        return (readable_entry(self._registry, key) or self._deleted.get(key)) if (key := target.key) else None
 
     def _owners_of(self, target: _Target) -> list[_Target]:
         if target not in self._owners:
@@ -131,11 +133,9 @@ def readable_entry(registry: Registry, key: str) -> Entry | None:
 
 
 def _is_late_edit(request: RequestEntry, target: _Target, trace: Trace, used: _Used) -> bool:
-    """Return whether a request is an operator's edit of an object that was deleted before the test."""
-    is_of_operator = request.info.subresource == "status" or request.user.startswith(SERVICE_ACCOUNT)
-    if not (request.code == 404 and is_of_operator and request.info.verb in ("update", "patch") and target.resource):
-        return False
-    return not used.stored(target) and trace.may_have_deleted(target.resource.info.key(target.namespace, target.name))
+    """Return whether a request writes the status of an object that was deleted before the test."""
+    is_for_status = request.info.subresource == "status" and request.info.verb != "get"
+    return request.code == 404 and is_for_status and not used.stored(target) and trace.may_have_deleted(target.key)
 
 
 def _uses_object(request: RequestEntry) -> bool:
