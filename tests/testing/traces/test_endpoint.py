@@ -91,6 +91,20 @@ def test_an_object_that_a_service_account_has_created_in_the_test_is_used(http: 
     assert "422 update ConfigMap default/a" in http.get("/crdkit/summary", params={"since": since}).text
 
 
+def test_a_new_cluster_scoped_owner_is_used(http: httpx2.Client) -> None:
+    roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles"
+    headers = {"Impersonate-User": "system:serviceaccount:a:b", "Impersonate-Group": "system:masters"}
+    owner = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "name": "a", "uid": "1"}
+    child = {"metadata": {"name": "child", "ownerReferences": [owner]}, "data": {"a b": ""}}
+    for _ in ("earlier test", "this test"):
+        http.get("/version")
+        since = time.time()
+        http.post(roles, json={"metadata": {"name": "a"}}, headers=headers)
+        http.post("/api/v1/namespaces/default/configmaps", json=child, headers=headers)
+        http.delete(f"{roles}/a", headers=headers)
+    assert "422 create ConfigMap default/child" in http.get("/crdkit/summary", params={"since": since}).text
+
+
 def test_a_new_object_of_the_operator_is_no_use_of_an_old_one_with_its_name(http: httpx2.Client) -> None:
     path = "/api/v1/namespaces/default"
     headers = {"Impersonate-User": "system:serviceaccount:a:b", "Impersonate-Group": "system:masters"}

@@ -199,6 +199,15 @@ def test_wait_of_a_cleanup_does_not_replace_an_earlier_one(trace: SectionBuilder
     assert sorted(round(wait.seconds) for wait in summary.summarize([trace.build(7)]).waits) == [2, 3]
 
 
+@pytest.mark.parametrize(("origin", "operators"), [("network", 2), ("test", 3)])
+def test_watches_of_several_operators_keep_the_read_of_the_test(trace: SectionBuilder, origin, operators) -> None:
+    trace.request(0, "get", name="result", origin=origin)
+    for number in range(1, operators + 1):
+        for delay, verb in ((0, "get"), (0.01, "watch")):
+            trace.request(number + delay, verb, client=f"operator-{number}", name=f"config-{number}")
+    assert " default/result: the last read by " in trace.summary()[1]
+
+
 def test_404s_of_another_client_during_a_wait_are_counted(trace: SectionBuilder) -> None:
     trace.poll(1, 5, code=404)
     for time in (0, 2.2):

@@ -132,8 +132,8 @@ class Clients:
         # An operator's watch of its configuration begins like kubectl wait, so other clients' objects stay beside it.
         later = sorted((named for named in self._last_named if all(read.time < named.time for read in found)), key=TIME)
         by_client = {_client_of(read): read for read in (*found, *later)}
-        own = by_client.pop(("", Origin.TEST), None)
-        found = sorted([*([own] if own else []), *sorted(by_client.values(), key=TIME)[1 - MAX_SHOWN :]], key=TIME)
+        by_rank = sorted(by_client.values(), key=lambda read: (_client_of(read)[1] == Origin.TEST, read.time))
+        found = sorted(by_rank[-MAX_SHOWN:], key=TIME)
         distinct = {read.object_id: read for read in found if read.name or read is found[-1]}
         return [
             Period(self._index, read, read.time, read.time, 1, self._index.next_change(read.object_id, read.time))
