@@ -131,7 +131,9 @@ def test_requests_in_the_stored_version_need_no_webhook(kilns: Kilns) -> None:
     assert len(kilns.request("DELETE", "v1").body["items"]) == 1
 
 
-def test_crd_with_objects_in_an_old_version_needs_the_webhook_unless_they_are_cached(kilns: Kilns) -> None:
+def test_crd_with_objects_in_an_old_version_needs_the_webhook_unless_they_are_cached(
+    kilns: Kilns, request: pytest.FixtureRequest
+) -> None:
     versions = build_crd(kilns.singular, {}, versions=("v1", "v2"), storage="v2")["spec"]["versions"]
     versions[1]["deprecated"] = True  # The warning shows that the new spec is being served.
     assert kilns.send("PATCH", kilns.crd_path, {"spec": {"versions": versions}}).status == 200
@@ -143,4 +145,7 @@ def test_crd_with_objects_in_an_old_version_needs_the_webhook_unless_they_are_ca
         wait_until(lambda: "conversion webhook for" in str(kilns.send("GET", kilns.crd_path).body["status"]))
         assert len(kilns.request("GET", "v1").body["items"]) == 2
         kilns.is_down = False
+        if request.node.callspec.params["server"] == "kube-apiserver":
+            # Its finalizer stops retrying after a conflict with its own write of the status, until the CRD changes.
+            assert kilns.send("PATCH", kilns.crd_path, {"metadata": {"labels": {"retry": "now"}}}).status in (200, 404)
     wait_until(lambda: kilns.send("GET", kilns.crd_path).status == 404)
