@@ -47,7 +47,7 @@ _SWITCHES: Final = frozenset([b"enabled", b"disabled", b"required", b"optional"]
 _WORD: Final = re.compile(r"[A-Za-z][a-z]{5,11}")
 """Matches a value that may be an ordinary word, such as a user's name."""
 _MAX_UNENCODED_BYTES: Final = 48
-"""What a password of 64 characters decodes to."""
+"""The size of 64 characters of base64 after decoding. A longer text is unlikely to be a password."""
 _MAX_NAMES: Final = 10_000
 _MAX_KEYS: Final = 1000
 """How many values of one Secret are remembered, so that its write does not hold up other clients."""
