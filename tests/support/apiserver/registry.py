@@ -12,7 +12,7 @@ import pytest
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError
 from crdkit.apimachinery.meta.version import V1_36, KubeVersion
 from crdkit.apiserver.controllers.manager import CRDControllers
-from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.chunked_body import ListBody
 from crdkit.apiserver.registry.request import Query, Request, Response, ResponseFormat, WatchResponse
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
@@ -106,7 +106,7 @@ class Api:
         except PlainTextError as error:
             return ApiResponse(error.code, error.body, request.warnings)
         assert isinstance(result, Response)
-        data = result.body.joined() if isinstance(result.body, ChunkedBody) else result.body
+        data = result.body.joined() if isinstance(result.body, ListBody) else result.body
         return ApiResponse(result.code, json.loads(data), request.warnings)
 
     async def create_crd(self, **kwargs: Json) -> ApiResponse:

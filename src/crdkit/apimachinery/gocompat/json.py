@@ -16,14 +16,14 @@ from crdkit.apimachinery.gocompat.json_scanner import JsonError, NumberError
 from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH, TooDeep
 
 __all__ = [
-    "JsonError", "NumberError", "decode", "decode_strict", "decode_utf8", "encode", "encode_checked",
-    "encode_without_floats", "escape_html", "unsigned_zeros",
+    "JsonError", "NumberError", "compact", "decode", "decode_own", "decode_strict", "decode_utf8", "encode",
+    "encode_checked", "encode_without_floats", "escape_html", "unsigned_zeros",
 ]  # fmt: skip
 
 _DIGITS_TO_ZERO: Final = bytes.maketrans(b"123456789", b"000000000")
 _STRING_OR_NEGATIVE_ZERO: Final = re.compile(rb'"(?>[^"\\]++|\\.)*+"?|-0(?=[,}\]]|\Z)')
 _ESCAPED_COLON: Final = re.compile(rb"\\u003[aA]")
-_HTML_CHARACTER: Final = re.compile("<|>|&|\u2028|\u2029".encode())
+_HTML_ESCAPES: Final = [(character.encode(), b"\\u%04x" % ord(character)) for character in "<>&\u2028\u2029"]
 _ZERO_FRACTION: Final = re.compile(rb"\.0[,\]}]")
 _EXPONENT: Final = re.compile(rb"e(?<=\de)[-+]?\d{1,3}[,\]}]")
 _NON_GO_FLOAT: Final = re.compile(rb"[:\[,]-?\d++(?:\.0[,\]}]|(?:\.\d++)?e)")
@@ -49,6 +49,14 @@ def decode(data: bytes) -> Any:
         return _loads(data)
     except orjson.JSONDecodeError:
         return json_scanner.scan(decode_utf8(data))[0]
+
+
+def decode_own(data: bytes) -> Any:
+    """Decode a result of `encode` in order to encode it again. Faster than `decode`, but 2**63 stays an ``int``."""
+    try:
+        return orjson.loads(data)
+    except orjson.JSONDecodeError:  # more than 1,024 levels
+        return decode(data)
 
 
 def decode_strict(data: bytes) -> tuple[Any, list[str]]:
@@ -119,9 +127,16 @@ def encode_without_floats(value: Any, *, sort: bool = False) -> bytes:
         return encode(value, sort=sort)
 
 
+def compact(encoded: bytes) -> bytes:
+    """Return a copy of encoded JSON that is fit for keeping. However short it is, orjson's result occupies 4 KiB."""
+    return bytes(memoryview(encoded))
+
+
 def escape_html(data: bytes) -> bytes:
     """Escape ``<``, ``>``, ``&`` and the separators of lines and paragraphs in JSON, as Go's encoder does."""
-    return _HTML_CHARACTER.sub(lambda match: b"\\u%04x" % ord(match[0].decode()), data)
+    for character, escape in _HTML_ESCAPES:
+        data = data.replace(character, escape)
+    return data
 
 
 def unsigned_zeros(data: bytes) -> bytes:

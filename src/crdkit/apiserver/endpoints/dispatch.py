@@ -5,13 +5,13 @@ from functools import partial
 
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError
 from crdkit.apimachinery.scheme.kinds import STREAMING_SUBRESOURCES
-from crdkit.apiserver.endpoints import negotiation, rendering
+from crdkit.apiserver.endpoints import negotiation, protobuf, rendering
 from crdkit.apiserver.endpoints.messages import JSON, MAX_BODY_BYTES, PROTOBUF, HttpRequest, HttpResponse, PathHandler
 from crdkit.apiserver.endpoints.negotiation import Media, Payload
 from crdkit.apiserver.endpoints.responses import render_body
 from crdkit.apiserver.endpoints.routing import Router
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
-from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.chunked_body import ListBody
 from crdkit.apiserver.registry.request import Request, WatchResponse
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.trace.entries import Effects, Origin
@@ -62,9 +62,10 @@ class Dispatcher:
             request.changed = api_request.changed
             await self._registry.cache.flush_watches()  # Operators expect their informers to have their own writes.
         if request.audit_bodies is not None:
-            if isinstance(result.body, ChunkedBody) and len(result.body) <= MAX_BODY_BYTES:
-                result.body = result.body.joined()
-            request.audit_bodies["responseObject"] = result.body
+            body = result.body
+            request.audit_bodies["responseObject"] = (
+                body.joined() if isinstance(body, ListBody) and len(body) <= MAX_BODY_BYTES else body
+            )
         if not result.body:
             return HttpResponse(b"", result.code)
         return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
@@ -119,11 +120,11 @@ class Dispatcher:
         from crdkit.apiserver.endpoints import websocket  # noqa: PLC0415 (start-up time)
 
         socket = websocket.negotiate_watch(request)
-        split = rendering.split_protobuf_events if media.type == PROTOBUF else rendering.split_json_events
+        split = protobuf.split_events if media.type == PROTOBUF else rendering.split_json_events
         return websocket.stream_response(socket, self._open_stream(watch, media), split)
 
     def _open_stream(self, watch: WatchResponse, media: Media) -> WatchStream:
-        transcode = partial(rendering.render_protobuf_events, self._registry.kube) if media.type == PROTOBUF else None
+        transcode = partial(protobuf.render_events, self._registry.kube) if media.type == PROTOBUF else None
         stream = WatchStream(watch.events, watch.timeout, self._watches, transcode)
         if self._stopping:
             stream.end()

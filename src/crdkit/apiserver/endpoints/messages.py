@@ -13,7 +13,7 @@ from crdkit.apiserver.auth.authorization import Decision
 from crdkit.apiserver.auth.user import ANONYMOUS, User
 from crdkit.apiserver.endpoints.request_info import RequestInfo
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
-from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.chunked_body import ChunkedBody, ListBody
 from crdkit.apiserver.registry.request import Query
 from crdkit.apiserver.trace.entries import Effects
 
@@ -103,7 +103,7 @@ class HttpRequest:
     decision: Decision | None = None
     """The result of authorization, if the request got that far."""
     audit_annotations: dict[str, str] = field(default_factory=dict)
-    audit_bodies: dict[str, bytes | ChunkedBody] | None = None
+    audit_bodies: dict[str, bytes | ListBody] | None = None
     """Collects ``requestObject`` and ``responseObject`` as JSON, if the audit log wants them."""
     effects: Effects | None = None
     """Collects what the server does for the request, if it has a trace."""

@@ -4,21 +4,23 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apiserver.endpoints import negotiation, rendering
-from crdkit.apiserver.endpoints.messages import JSON, TEXT, HttpRequest, HttpResponse
+from crdkit.apiserver.endpoints import negotiation, protobuf, rendering
+from crdkit.apiserver.endpoints.messages import JSON, PROTOBUF, TEXT, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.negotiation import Media
-from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.chunked_body import ChunkedBody, ListBody
 
 NOSNIFF: Final = ("X-Content-Type-Options", "nosniff")
 
 
-async def render_body(request: HttpRequest, body: bytes | ChunkedBody, media: Media) -> bytes | ChunkedBody:
+async def render_body(request: HttpRequest, body: bytes | ListBody, media: Media) -> bytes | ChunkedBody:
     """Convert compact JSON to the negotiated media type, indented if the request calls for it."""
     pretty = negotiation.wants_indentation(request.query, media, request.headers.get(b"user-agent"))
-    if isinstance(body, ChunkedBody):
+    if isinstance(body, ListBody):
         if media.type == JSON and not pretty:
             return body.followed_by(b"\n")
-        body = b"".join(body)
+        if media.type == PROTOBUF:
+            return await protobuf.render_list(request.kube, body)
+        body = body.joined()
     return await rendering.render(body, media.type, request.kube, pretty=pretty)
 
 

@@ -11,7 +11,7 @@ from urllib.parse import parse_qs
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.scheme.sent_values import SentValues
 from crdkit.apiserver.auth.user import ANONYMOUS, User
-from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.chunked_body import ListBody
 from crdkit.apiserver.trace.entries import Effects
 
 
@@ -72,7 +72,7 @@ class Request:
     """Collects the audit annotations that admission adds."""
     sent_values: SentValues | None = field(default=None, kw_only=True)
     """The original values of the fields that decoding has normalized in the request's built-in object."""
-    audit_bodies: dict[str, bytes | ChunkedBody] | None = field(default=None, kw_only=True)
+    audit_bodies: dict[str, bytes | ListBody] | None = field(default=None, kw_only=True)
     """Collects the decoded object as JSON under ``requestObject``, if the audit log wants it."""
     path: str = field(default="", kw_only=True)
     """The decoded URL path. It is set only for a connection, such as one through the proxy subresource."""
@@ -92,7 +92,7 @@ class Response:
     """An HTTP status code and a body of compact JSON."""
 
     code: int
-    body: bytes | ChunkedBody
+    body: bytes | ListBody
 
 
 @record(frozen=False)

@@ -19,10 +19,10 @@ from crdkit.apiserver.registry import limits, unreadable
 from crdkit.apiserver.registry.cache_health import CacheHealth
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.encoding.codec import Codec
-from crdkit.apiserver.registry.encoding.label_cache import LabelCache
 from crdkit.apiserver.registry.encoding.patch_types import (
     CUSTOM_PATCH_TYPES,
 )
+from crdkit.apiserver.registry.encoding.selectable import ValueCache, Values, decode_labels
 from crdkit.apiserver.registry.encoding.serialization import (
     Encoded,
     Serialization,
@@ -64,7 +64,7 @@ class Resource(ABC):
         """Identifies this instance in cache keys."""
         self.serializations = SerializationCache(info)
         self.stored_head = self.serializations.stored_head
-        self.labels = LabelCache()
+        self.labels, self.fields = ValueCache(), ValueCache()
         self.watches: set[Subscription] = set()
         self.retired = False
         """Whether the CRD has been changed or deleted. Open watches continue until `close`."""
@@ -237,7 +237,7 @@ class Resource(ABC):
         is_slow = limits.read_needs_thread(value, self.default_growth())
         return run_coroutine_in_thread(decoding) if is_slow else decoding
 
-    # Field selectors
+    # Selectors
 
     @cached_property
     def _selectable_fields(self) -> Mapping[str, FieldGetter]:
@@ -253,21 +253,42 @@ class Resource(ABC):
             raise bad_request(self.main.strategy.unselectable_field_message(field))
         raise bad_request(f'"{field}" is not a known field selector: only "metadata.name", "metadata.namespace"')
 
-    def field_value(self, obj: JsonObject, field: str) -> str:
-        """Return the value of a field such as ``spec.nodeName`` as the string that field selectors compare with."""
-        getter = self._selectable_fields.get(field)
-        return getter(obj) if getter else str(obj["metadata"].get(field.removeprefix("metadata."), ""))
+    async def read_labels(self, entry: Entry) -> Values:
+        """Return the labels of a stored object."""
+        if (labels := self.labels.get(entry)) is not None:
+            return labels
+        if self.may_be_unreadable(entry):  # A conversion webhook may change the labels.
+            return self.labels.add(entry, (await self.read(entry))["metadata"].get("labels") or {})
+        return self.labels.add(entry, decode_labels(entry.value))
+
+    async def read_fields(self, entry: Entry) -> Values:
+        """Return the selectable fields of a stored object apart from its name and namespace, as strings."""
+        if (fields := self.fields.get(entry)) is not None:
+            return fields
+        return self.fields.add(entry, self._field_values(await self.read(entry)))
+
+    def remember_fields(self, entry: Entry, obj: JsonObject) -> None:
+        """Cache the selectable fields of an object that has just been stored, and that reads back as ``obj``.
+
+        That takes a fraction of the time that the first list with a field selector would need to decode the object.
+        """
+        if self._selectable_fields:
+            self.fields.add(entry, self._field_values(obj))
+
+    def _field_values(self, obj: JsonObject) -> Values:
+        return {field: getter(obj) for field, getter in self._selectable_fields.items()}
 
     # Lifecycle
 
     def cached_keys(self) -> list[str]:
-        """Return the storage keys of the objects whose JSON or labels this resource has cached. Keys may repeat."""
-        return [*self.serializations.cached_keys(), *self.labels]
+        """Return the storage keys of the objects about which this resource has cached anything. Keys may repeat."""
+        return [*self.serializations.cached_keys(), *self.labels, *self.fields]
 
     def forget(self, key: str) -> None:
         """Drop what is cached for a deleted object."""
         self.serializations.forget(key)
         self.labels.forget(key)
+        self.fields.forget(key)
 
     def watch(self, subscription: Subscription) -> None:
         """Register an open watch, so that it is ended when this resource stops being served."""

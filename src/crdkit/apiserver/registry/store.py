@@ -98,7 +98,10 @@ class Store:
         write = _guarded(resource, guards, key, partial(self.cache.put, key, encoded.data, expected=expected))
         revision = await (resource.serializations.track_write(key, encoded, write) if canonical else write)
         self._claim(resource.info, key, revision)
-        return Entry(key, encoded.data, revision)
+        entry = Entry(key, encoded.data, revision)
+        if canonical and encoded.source is not None:
+            resource.remember_fields(entry, encoded.source)
+        return entry
 
     async def remove(self, resource: Resource, entry: Entry, obj: JsonObject) -> Revision:
         """Delete ``entry`` from storage, then run the clean-up of its kind (`Strategy.after_delete`).

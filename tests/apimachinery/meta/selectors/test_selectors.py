@@ -71,7 +71,7 @@ def test_label_selector_errors(text: str, message: str) -> None:
 )
 def test_field_selector_matching(text: str, selected: bool) -> None:
     fields = {"a": "1", "b": "", "c": "x,y=z"}
-    assert field_selectors.parse(text).matches(fields.__getitem__) is selected
+    assert all(term.requirement.matches(fields) for term in field_selectors.parse(text).terms) is selected
 
 
 @pytest.mark.parametrize(

@@ -145,7 +145,7 @@ async def test_invalidated_chunks_are_freed(api: Api, registry: Registry) -> Non
         await api.request("list")
     cached, size = [reference() for reference in registry.store.lists._sizes], registry.store.lists.size
     assert size == sum(chunk.size for chunk in cached if chunk is not None)
-    references = [weakref.ref(chunk) for chunk in cached if chunk is not None and len(chunk.items.entries)]
+    references = [weakref.ref(chunk) for chunk in cached if chunk is not None and len(chunk.source.entries)]
     del cached
     for number in range(300):
         await api.request("patch", f"k{number:03}", {"spec": {"heat": number}}, type=MERGE)

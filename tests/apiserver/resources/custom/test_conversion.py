@@ -297,6 +297,22 @@ async def test_selectors_use_converted_labels(api, webhook):
     assert (await api.request("list", query="labelSelector=converted", version="v1beta1")).body["items"] == []
 
 
+async def test_selectors_use_the_latest_conversion(api, webhook):
+    def change(review: Json) -> Json:
+        for obj in review["response"]["convertedObjects"]:
+            obj["metadata"]["labels"], obj["spec"]["host"] = {"turn": "second"}, "other"
+        return review
+
+    async def count(query: str) -> int:
+        return len((await api.request("list", query=f"{CACHED}&{query}")).body["items"])
+
+    await create_objects(api, "a")
+    assert (await count("labelSelector=turn"), await count("fieldSelector=spec.host=other")) == (0, 0)
+    webhook.change = change
+    assert (await api.request("get", "a")).body["spec"]["host"] == "other"  # A get calls the webhook again.
+    assert (await count("labelSelector=turn"), await count("fieldSelector=spec.host=other")) == (1, 1)
+
+
 async def test_object_is_stored_even_if_response_conversion_fails(api, webhook):
     def change(review: Json) -> Json:
         if review["response"]["convertedObjects"][0]["apiVersion"] == "example.com/v1":

@@ -1,11 +1,10 @@
 """Field selectors as query parameters: ``metadata.name=a,spec.tier!=gold`` (apimachinery's fields.ParseSelector)."""
 
 import re
-from collections.abc import Callable
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.apimachinery.meta.selectors.label_selectors import SelectorError
+from crdkit.apimachinery.meta.selectors.label_selectors import Requirement, SelectorError
 
 _operator: Final = re.compile("!=|==?").search
 _special: Final = re.compile(r"[\\,=]").search
@@ -19,6 +18,11 @@ class Term:
     value: str
     equal: bool
 
+    @property
+    def requirement(self) -> Requirement:
+        """The same requirement on a mapping that has the value of each field, as labels are matched."""
+        return Requirement(self.field, "=" if self.equal else "!=", frozenset((self.value,)))
+
 
 @record
 class FieldSelector:
@@ -28,10 +32,6 @@ class FieldSelector:
 
     def __bool__(self) -> bool:
         return bool(self.terms)
-
-    def matches(self, value_of: Callable[[str], str]) -> bool:
-        """Return whether an object matches, given a function that returns the value of each of its fields."""
-        return all((value_of(term.field) == term.value) is term.equal for term in self.terms)
 
     def exact(self, field: str) -> str | None:
         """Return the value that the selector requires a field to equal, if there is one."""

@@ -25,6 +25,7 @@ from crdkit.apimachinery.gocompat.protobuf_wire import (
     to_int64,
 )
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.scheme.protobuf.memo import memoize
 
 MAX_DEPTH: Final = 200
 """The limit on nested messages, which keeps decoding within the interpreter's recursion limit."""
@@ -201,10 +202,11 @@ class Message(Codec):
     """Converts between a protobuf message and a JSON object, skipping unknown fields in both directions.
 
     ``fields`` returns the field definitions. It is called on first use, so that a message can contain itself.
+    If it ``memoizes``, it remembers the bytes of recent lists, maps and messages in its fields.
     """
 
-    def __init__(self, name: str, fields: Callable[[], Iterable[Field]]) -> None:
-        self._name, self._make_fields = name, fields
+    def __init__(self, name: str, fields: Callable[[], Iterable[Field]], *, memoizes: bool = False) -> None:
+        self._name, self._make_fields, self._memoizes = name, fields, memoizes
 
     @cached_property
     def _fields(self) -> dict[int, Field]:
@@ -225,7 +227,8 @@ class Message(Codec):
             if isinstance(field, InlineField):
                 inline.append((position, encode))
             else:
-                named[field.name] = position, encode
+                is_composite = type(field) is not Field or isinstance(field.codec, Message) or field.codec is RAW_JSON
+                named[field.name] = position, memoize(encode) if self._memoizes and is_composite else encode
         return unset, named, inline
 
     @cached_property
@@ -256,6 +259,21 @@ class Message(Codec):
         for position, encode in inline:
             parts[position] = encode(value)
         return b"".join(parts)
+
+    def split_at(self, name: str, value: JsonObject) -> tuple[bytes, Field, bytes]:
+        """Encode a value that has no items in the repeated field ``name``, so that they can be added one by one.
+
+        Returns the bytes that precede the items, the field, and the bytes that follow.
+        """
+        field = next(field for field in self._fields.values() if field.name == name)
+        data = self.encode(value)
+        start = 0
+        while start < len(data):
+            tag, _, end = read_field(memoryview(data), start, self._name)
+            if tag >> 3 > field.number:
+                break
+            start = end
+        return data[:start], field, data[start:]
 
     @override
     def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:

@@ -3,13 +3,14 @@
 See https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding.
 """
 
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.gocompat.protobuf_wire import ProtobufError
+from crdkit.apimachinery.gocompat.protobuf_wire import LENGTH, ProtobufError, encode_varint
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.apimachinery.scheme.protobuf.codec import BYTES, STRING, Encoder, Field, InlineField, Message
+from crdkit.apimachinery.scheme.protobuf.codec import BYTES, STRING, Codec, Field, InlineField, Message
 from crdkit.apimachinery.scheme.protobuf.messages import codec_for
 from crdkit.apimachinery.scheme.types import find_type_name
 
@@ -27,6 +28,7 @@ _UNKNOWN: Final = Message(
         Field("ContentType", 4, STRING, always=True),
     ),
 )
+_RAW_TAG: Final = encode_varint(2 << 3 | LENGTH)
 _TRAILER: Final = STRING.field_encoder(3)("") + STRING.field_encoder(4)("")
 """The empty ContentEncoding and ContentType that end every envelope."""
 _encode_event_type: Final = STRING.field_encoder(1)
@@ -47,21 +49,45 @@ class Envelope(NamedTuple):
 
 def encode(obj: JsonObject, kube: KubeVersion = DEFAULT) -> bytes:
     """Encode an object as a Kubernetes protobuf body. Raises `KeyError` if its kind is not built in."""
-    header, encode_raw = _encoder(obj.get("apiVersion", "v1"), obj["kind"], kube)
-    return header + encode_raw(obj) + _TRAILER
+    encoder = encoder_for(obj.get("apiVersion", "v1"), obj["kind"], kube)
+    return encoder.enclose(encoder.codec.encode(obj))
+
+
+class KindEncoder(NamedTuple):
+    """Encodes the objects of one kind: ``codec`` gives the message, which the other methods make a protobuf body.
+
+    The ``header`` consists of the ``k8s`` magic number, the apiVersion, the kind and the tag of the message.
+    """
+
+    header: bytes
+    codec: Codec
+
+    def enclose(self, message: bytes) -> bytes:
+        """Return the protobuf body that holds an object's message."""
+        return b"".join((self.header, encode_varint(len(message)), message, _TRAILER))
+
+    def enclose_list(self, empty: JsonObject, encode_items: Callable[[Codec], Iterable[bytes]]) -> list[bytes]:
+        """Return the protobuf body of a list, in parts. ``empty`` is the list without its items.
+
+        ``encode_items`` is given the codec of the items, and returns the message of each.
+        """
+        assert isinstance(self.codec, Message)
+        before, field, after = self.codec.split_at("items", empty)
+        tag, parts = encode_varint(field.number << 3 | LENGTH), [before]
+        for item in encode_items(field.codec):
+            parts += (tag + encode_varint(len(item)), item)
+        parts.append(after)
+        return [self.header, encode_varint(sum(map(len, parts))), *parts, _TRAILER]
 
 
 @lru_cache(maxsize=256)
-def _encoder(api_version: str, kind: str, kube: KubeVersion) -> tuple[bytes, Encoder]:
-    """Return the header of a kind's protobuf bodies, and a function that encodes the object to follow that header.
-
-    The header consists of the ``k8s`` magic number, the apiVersion and the kind.
-    """
+def encoder_for(api_version: str, kind: str, kube: KubeVersion) -> KindEncoder:
+    """Return the encoder of a kind. Raises `KeyError` if the kind is not built in."""
     type_name = find_type_name(api_version, kind, kube)
     if type_name is None:
         raise KeyError(f"{api_version} {kind} has no protobuf message")
-    header = MAGIC + _TYPE_META.field_encoder(1)({"apiVersion": api_version, "kind": kind})
-    return header, codec_for(type_name, kube).field_encoder(2)
+    header = MAGIC + _TYPE_META.field_encoder(1)({"apiVersion": api_version, "kind": kind}) + _RAW_TAG
+    return KindEncoder(header, codec_for(type_name, kube))
 
 
 def encode_watch_event(event_type: str, obj: bytes) -> bytes:

@@ -45,7 +45,7 @@ def codec_for(name: str, kube: KubeVersion) -> Codec:
     if go_type.wrapped:
         return codec.wrapper(RepeatedField("items", 1, codec_for(go_type.underlying.removeprefix("[]"), kube)))
     fields = [field for field in go_type.fields if field.number]
-    message = Message(name.rpartition(".")[2], lambda: [_message_field(field, kube) for field in fields])
+    message = Message(name.rpartition(".")[2], lambda: [_message_field(field, kube) for field in fields], memoizes=True)
     return Adapter(message, *_CUSTOM_TYPES[name]) if go_type.underlying == types.CUSTOM else message
 
 

@@ -13,7 +13,6 @@ from typing import Final, NamedTuple, cast
 import orjson
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.storage.types import Entry, Revision
@@ -45,12 +44,14 @@ class Encoded(NamedTuple):
     """An object encoded as JSON in the format used for storage.
 
     ``data`` has the apiVersion of the storage version, and no resourceVersion. Responses insert the resourceVersion
-    at the byte position ``offset``. The metadata ends before the position ``metadata_end``.
+    at the byte position ``offset``. The metadata ends before the position ``metadata_end``. ``source`` is the object
+    that was encoded, if decoding ``data`` would give the same values.
     """
 
     data: bytes
     offset: int
     metadata_end: int
+    source: JsonObject | None = None
 
 
 class Serialization(NamedTuple):
@@ -88,20 +89,23 @@ class SerializationCache:
             data = json.unsigned_zeros(data)
         parts = (self.stored_head, before, after, b"," if content else b"", data[1:])
         offset = len(self.stored_head) + len(before)
-        return Encoded(b"".join(parts), offset, offset + len(after))
+        return Encoded(b"".join(parts), offset, offset + len(after), obj if exact else None)
 
     def render(self, data: bytes, offset: int, revision: int) -> bytes:
         """Return stored JSON for a response, with a resourceVersion inserted at ``offset`` unless ``revision`` is 0."""
         resource_version = _RESOURCE_VERSION % revision if revision else b""
         return b"".join((self.served_head, data[len(self.stored_head) : offset], resource_version, data[offset:]))
 
-    def list_items(self, entries: Sequence[Entry], serializations: Sequence[Serialization]) -> ListItems:
+    def list_items(
+        self, entries: Sequence[Entry], serializations: Sequence[Serialization], metadata_head: bytes = b""
+    ) -> ListItems:
         """Return a `ListItems` that can later encode the stored ``entries`` as the ``items`` of a list response.
 
-        ``serializations`` must have one element for each entry, in the same order.
+        ``serializations`` must have one element for each entry, in the same order. With ``metadata_head``, the items
+        have that head, and nothing after their metadata.
         """
-        head = b'{"metadata":{' if self._typed else self.served_head
-        return ListItems(entries, serializations, len(self.stored_head), b"," + head)
+        head = metadata_head or (b'{"metadata":{' if self._typed else self.served_head)
+        return ListItems(entries, serializations, len(self.stored_head), head, only_metadata=bool(metadata_head))
 
     def get(self, entry: Entry) -> Serialization | None:
         """Return the cached response encoding of a storage entry, or None."""
@@ -160,28 +164,43 @@ class SerializationCache:
             self._bytes -= len(removed.data or b"")
 
 
-@record
 class ListItems:
-    """A batch of stored objects to send in a list response. ``len()`` gives its size in bytes without encoding it."""
+    """A batch of stored objects to send in a list response. Its ``size`` in bytes is known without encoding it."""
 
-    entries: Sequence[Entry]
-    serializations: Sequence[Serialization]
-    stored_head_size: int
-    item_head: bytes
+    __slots__ = ("_head", "_only_metadata", "_serializations", "_start", "entries", "size")
 
-    def __len__(self) -> int:
-        return len(self.entries) * (len(self.item_head) - self.stored_head_size) + sum(
-            len(served.data or entry.value) + len(_RESOURCE_VERSION % entry.revision)
-            for entry, served in zip(self.entries, self.serializations, strict=True)
-        )
+    def __init__(
+        self,
+        entries: Sequence[Entry],
+        serializations: Sequence[Serialization],
+        start: int,
+        head: bytes,
+        *,
+        only_metadata: bool,
+    ) -> None:
+        self.entries, self._serializations = entries, serializations
+        self._start, self._head, self._only_metadata = start, head, only_metadata
+        if only_metadata:
+            ends = [served.metadata_end + 1 for served in serializations]
+        else:
+            ends = [len(served.data or entry.value) for entry, served in zip(entries, serializations, strict=True)]
+        versions = _RESOURCE_VERSION * len(entries) % tuple([entry.revision for entry in entries])
+        self.size = sum(ends) + len(versions) + len(entries) * (len(head) - start + 1) - 1
+
+    def items(self) -> list[bytes]:
+        """Return the JSON of each item."""
+        head, start, only_metadata = self._head, self._start, self._only_metadata
+        template = b"%b%b" + _RESOURCE_VERSION + (b"%b}" if only_metadata else b"%b")
+        items = []
+        for entry, (revision, offset, end, served) in zip(self.entries, self._serializations, strict=True):
+            data = served or entry.value
+            rest = data[offset:end] if only_metadata else data[offset:]
+            items.append(template % (head, data[start:offset], revision, rest))
+        return items
 
     def encode(self) -> bytes:
-        """Return the JSON of the items, each preceded by a comma."""
-        parts: list[bytes] = []
-        for entry, (revision, offset, _, served) in zip(self.entries, self.serializations, strict=True):
-            data = served or entry.value
-            parts += (self.item_head, data[self.stored_head_size : offset], _RESOURCE_VERSION % revision, data[offset:])
-        return b"".join(parts)
+        """Return the JSON of all items, separated by commas."""
+        return b",".join(self.items())
 
 
 def decode_metadata(stored: bytes) -> JsonObject:

@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.offload import run_in_thread_if
 from crdkit.apimachinery.meta.status import StatusError, bad_request, unknown
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.registry import unreadable
-from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.chunked_body import ListBody
 from crdkit.apiserver.registry.handlers import continue_token, resource_version
 from crdkit.apiserver.registry.handlers.list_options import EXACT, ListOptions, has_long_selector, list_options
 from crdkit.apiserver.registry.handlers.list_source import choose_source
@@ -47,9 +47,7 @@ async def list_(store: Store, resource: Resource, request: Request) -> Response:
     return Response(200, await response_formats.render_list(resource.main, request, entries, meta))
 
 
-async def _render_unfiltered(
-    store: Store, resource: Resource, snapshot: _Snapshot, options: ListOptions
-) -> bytes | ChunkedBody:
+async def _render_unfiltered(store: Store, resource: Resource, snapshot: _Snapshot, options: ListOptions) -> ListBody:
     """Return the response body for one page of a list that has no selector.
 
     If the page is read at the latest revision, JSON cached by earlier lists is reused.
@@ -62,10 +60,10 @@ async def _render_unfiltered(
             if remaining
             else ListMeta(snapshot.revision)
         )
-        return response_formats.wrap_items(resource, meta, await store.lists.items(resource, slices))
+        return response_formats.wrap_items(resource, meta, await store.lists.batches(resource, slices))
     page = await snapshot.page(limit)
     meta = _continue_meta(snapshot, page.entries[-1].key, page.remaining) if page.more else ListMeta(snapshot.revision)
-    return response_formats.wrap_items(resource, meta, await list_cache.items(resource, page.entries))
+    return response_formats.wrap_items(resource, meta, await list_cache.batches(resource, page.entries))
 
 
 async def _open_snapshot(store: Store, resource: Resource, request: Request, options: ListOptions) -> _Snapshot:

@@ -1,4 +1,4 @@
-"""Periodically frees the JSON and labels that are still cached for deleted objects.
+"""Periodically frees the JSON, labels and fields that are still cached for deleted objects.
 
 Freeing them at deletion is not enough. A watch, paginated list or deletecollection response may send an object after
 it has been deleted, which caches it again.
@@ -16,14 +16,14 @@ INTERVAL_SECONDS: Final = 5.0
 
 
 async def sweep(cache: Cache, resources: Sequence[Resource]) -> None:
-    """Make each API resource drop its cached JSON and labels for objects that are no longer in the watch ``cache``."""
+    """Make each API resource drop what it has cached for objects that are no longer in the watch ``cache``."""
     async for resource in time_sliced(resources):
         async for key in time_sliced(cache.missing(resource.cached_keys())):
             resource.forget(key)
 
 
 async def sweep_periodically(cache: Cache, resources: Callable[[], Sequence[Resource]]) -> None:
-    """Drop the cached JSON and labels of deleted objects every `INTERVAL_SECONDS`, until cancelled.
+    """Drop what is cached for deleted objects every `INTERVAL_SECONDS`, until cancelled.
 
     ``resources`` returns the resources that are being served, which change as CRDs come and go.
     """

@@ -11,7 +11,7 @@ from itertools import islice
 from typing import Any, Final
 
 from crdkit.apimachinery.meta.time_slice import time_sliced
-from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.chunked_body import Batch
 from crdkit.apiserver.registry.encoding.serialization import ListItems
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.storage.sorted_chunks import ChunkSlice
@@ -32,12 +32,18 @@ class _EncodedChunk:
     ``data`` is their JSON, or None if not cached.
     """
 
-    __slots__ = ("__weakref__", "data", "items", "size")
+    __slots__ = ("__weakref__", "data", "size", "source")
 
     def __init__(self, items: ListItems) -> None:
-        self.items = items
-        self.size = len(items)
+        self.source = items
+        self.size = items.size
         self.data: bytes | None = None
+
+    def items(self) -> Sequence[bytes]:
+        return self.source.items()
+
+    def encode(self) -> bytes:
+        return self.data or self.source.encode()
 
 
 class ListCache:
@@ -52,8 +58,8 @@ class ListCache:
         self._freed: deque[weakref.ref[_EncodedChunk]] = deque()  # appended to from any thread
         self.size = 0
 
-    async def items(self, resource: Resource, slices: Sequence[ChunkSlice]) -> ChunkedBody:
-        """Return the JSON for the ``items`` of a list response, in the form ``,{...},{...}``.
+    async def batches(self, resource: Resource, slices: Sequence[ChunkSlice]) -> Sequence[Batch]:
+        """Return the ``items`` of a list response.
 
         Each of the ``slices`` is a group of consecutive stored objects, whose JSON is cached for later requests.
         Raises `StatusError` if an object cannot be converted to the requested version.
@@ -75,11 +81,10 @@ class ListCache:
             size += chunk.size
             if size <= MAX_BYTES_PER_LIST:
                 self._retain(chunk)
-        return ChunkedBody(size, (chunk.data or chunk.items.encode() for chunk in chunks))
+        return chunks
 
     def _retain(self, chunk: _EncodedChunk) -> None:
-        if chunk.data is None:
-            chunk.data = chunk.items.encode()
+        chunk.data = chunk.encode()
         reference = weakref.ref(chunk, self._freed.append)
         self._drop(reference)
         self._sizes[reference] = chunk.size
@@ -96,16 +101,13 @@ class ListCache:
         self.size -= self._sizes.pop(reference, 0)
 
 
-async def items(resource: Resource, entries: Sequence[Entry]) -> ChunkedBody:
-    """Return stored objects as JSON for the ``items`` of a list response, with a comma before each object.
+async def batches(resource: Resource, entries: Sequence[Entry], metadata_head: bytes = b"") -> Sequence[Batch]:
+    """Return stored objects as the ``items`` of a list response. See `SerializationCache.list_items` for the head.
 
     The result is not cached, which suits lists with a selector or at an old revision. Raises `StatusError` if an
     object cannot be converted to the requested version.
     """
     rendered = await resource.serialize_all(entries)
-    size, chunks = 0, []
-    async for start in time_sliced(range(0, len(entries), ITEMS_PER_CHUNK)):
-        end = start + ITEMS_PER_CHUNK
-        chunks.append(resource.serializations.list_items(entries[start:end], rendered[start:end]))
-        size += len(chunks[-1])
-    return ChunkedBody(size, (chunk.encode() for chunk in chunks))
+    parts = (slice(start, start + ITEMS_PER_CHUNK) for start in range(0, len(entries), ITEMS_PER_CHUNK))
+    list_items = resource.serializations.list_items
+    return [list_items(entries[part], rendered[part], metadata_head) async for part in time_sliced(parts)]

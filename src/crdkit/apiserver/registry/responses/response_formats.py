@@ -2,6 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
+from itertools import batched
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
@@ -14,7 +15,7 @@ from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apimachinery.scheme.types import OBJECT_META, json_fields
-from crdkit.apiserver.registry.chunked_body import CHUNKING_THRESHOLD, ChunkedBody
+from crdkit.apiserver.registry.chunked_body import Batch, EncodedBatch, ListBody
 from crdkit.apiserver.registry.encoding.serialization import Encoded
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.resource import Endpoint, Resource
@@ -108,11 +109,11 @@ def render_object(endpoint: Endpoint, request: Request, obj: JsonObject) -> byte
 
 async def render_list(
     endpoint: Endpoint, request: Request, entries: Sequence[Entry], meta: ListMeta
-) -> bytes | ChunkedBody:
+) -> bytes | ListBody:
     """Render stored objects as a list in the requested format."""
     kind, version, resource = request.response_format.kind, request.response_format.version, endpoint.resource
     if not kind:
-        return wrap_items(resource, meta, await list_cache.items(resource, entries))
+        return wrap_items(resource, meta, await list_cache.batches(resource, entries))
     if kind == "PartialObjectMetadata":
         raise _list_as_object_error(resource)
     envelope: JsonObject = {"kind": kind, "apiVersion": f"{_META}/{version}", "metadata": meta.fields()}
@@ -123,31 +124,38 @@ async def render_list(
         items = await _encode_items(endpoint, request, entries, partial(_encode_row, endpoint, version, policy))
     elif entries:
         envelope["items"] = []
-        items = await _encode_items(
-            endpoint, request, entries, lambda obj: json.encode_without_floats(partial_metadata(obj, version))
-        )
+        items = await _metadata_items(endpoint, request, entries)
     else:
         return json.encode({**envelope, "items": None})
-    return _join_if_small(items.enclosed(json.encode_without_floats(envelope).removesuffix(b"]}"), b"]}"))
+    return ListBody(json.encode_without_floats(envelope).removesuffix(b"]}"), items, b"]}")
+
+
+async def _metadata_items(endpoint: Endpoint, request: Request, entries: Sequence[Entry]) -> Sequence[Batch]:
+    """Return stored objects as the items of a PartialObjectMetadataList."""
+
+    def encode(obj: JsonObject) -> bytes:
+        return json.encode_without_floats(partial_metadata(obj, request.response_format.version))
+
+    if endpoint.resource.info.typed:  # The stored metadata has its fields in the right order.
+        return await list_cache.batches(endpoint.resource, entries, encode({"metadata": {}}).removesuffix(b"}}"))
+    return await _encode_items(endpoint, request, entries, encode)
 
 
 async def _encode_items(
     endpoint: Endpoint, request: Request, entries: Sequence[Entry], encode: Callable[[JsonObject], bytes]
-) -> ChunkedBody:
-    """Call ``encode`` on each stored object, and join the results as ``,{...},{...}`` for a list response."""
+) -> Sequence[Batch]:
+    """Call ``encode`` on each stored object, and return the results as the items of a list response."""
     await endpoint.resource.prefetch(entries)
     read = object_reader(endpoint, request)
     items = []
     async for entry in time_sliced(entries):
         obj = await read(entry, entry.revision)
-        items.append(b"," + (await run_in_thread(encode, obj) if is_large(entry.value) else encode(obj)))
-    step = list_cache.ITEMS_PER_CHUNK
-    chunks = (b"".join(items[start : start + step]) for start in range(0, len(items), step))
-    return ChunkedBody(sum(map(len, items)), chunks)
+        items.append(json.compact(await run_in_thread(encode, obj) if is_large(entry.value) else encode(obj)))
+    return list(map(EncodedBatch, batched(items, list_cache.ITEMS_PER_CHUNK, strict=False)))
 
 
-def wrap_items(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes | ChunkedBody:
-    """Build a complete list response, such as a PodList, from ``items`` already encoded as ``,{...},{...}``.
+def wrap_items(resource: Resource, meta: ListMeta, items: Sequence[Batch]) -> ListBody:
+    """Build a complete list response, such as a PodList, from its ``items``.
 
     The layout follows kube-apiserver, which writes an empty ``metadata.continue`` only for custom resources.
     """
@@ -160,11 +168,7 @@ def wrap_items(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes 
         fields = encode({"continue": "", **meta.fields()}, sort=True)
         opening = b'{"apiVersion":%s,"items":[' % version
         closing = b'],"kind":%s,"metadata":%s}' % (kind, fields)
-    return _join_if_small(items.enclosed(opening, closing))
-
-
-def _join_if_small(body: ChunkedBody) -> bytes | ChunkedBody:
-    return body if len(body) > CHUNKING_THRESHOLD else body.joined()
+    return ListBody(opening, items, closing)
 
 
 def _list_as_object_error(resource: Resource) -> StatusError:

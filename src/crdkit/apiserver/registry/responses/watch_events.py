@@ -29,8 +29,8 @@ def event_line(event_type: str, obj: bytes) -> bytes:
 
 def split_event_line(line: bytes) -> tuple[str, bytes]:
     """Return the event type and the encoded object of a WatchEvent line built by `event_line`."""
-    event_type, _, obj = line.rstrip().removeprefix(b'{"type":"').removesuffix(b"}").partition(b'","object":')
-    return event_type.decode(), obj
+    end = line.index(b'","object":')
+    return line[len(b'{"type":"') : end].decode(), line[end + len(b'","object":') : line.rindex(b"}")]
 
 
 class EventEncoder:

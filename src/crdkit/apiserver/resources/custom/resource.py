@@ -200,6 +200,10 @@ class CustomResource(Resource):
             return self.serializations.encode(await self.decode(entry.value))
 
         try:
-            return await self._run(convert(), entry.value)
+            converted = await self._run(convert(), entry.value)
         except StatusError as error:
             raise UnreadableObject(entry, str(error), self.info.kube) from error
+        # The webhook's response may differ from an earlier one.
+        self.labels.forget(entry.key)
+        self.fields.forget(entry.key)
+        return converted
