@@ -15,9 +15,13 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CLUSTER_ROLE
 from crdkit.apiserver.controllers.client import controller_user, ignore_concurrent_changes
 from crdkit.apiserver.controllers.controller import Controller
+from crdkit.apiserver.registry.encoding.selectable import decode_labels
+from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event
 
 _NAME: Final = "clusterrole-aggregation-controller"
+_ALL: Final = CLUSTER_ROLE.plural
+"""The item in the work queue that recomputes all rules. Any other is the storage key of a role that has changed."""
 
 
 async def _aggregated_rules(role: JsonObject, roles: Sequence[JsonObject]) -> list[JsonObject]:
@@ -33,18 +37,54 @@ async def _aggregated_rules(role: JsonObject, roles: Sequence[JsonObject]) -> li
     return list(rules.values())
 
 
+def _selectors_of(stored: bytes) -> list[JsonObject] | None:
+    """Return the selectors of a stored ClusterRole, or None if it is not aggregated."""
+    rule = json.decode(stored).get("aggregationRule") if b'"aggregationRule"' in stored else None
+    return rule.get("clusterRoleSelectors") or [] if rule else None
+
+
+async def _takes_part(stored: bytes, selectors: Sequence[JsonObject]) -> bool:
+    """Return whether a stored ClusterRole is aggregated, or matches one of the ``selectors`` of those that are."""
+    labels = decode_labels(stored)
+    async for selector in time_sliced(selectors):
+        if structured_selectors.matches(selector, labels):
+            return True
+    return _selectors_of(stored) is not None
+
+
 class RoleAggregationController(Controller):
-    """Recomputes the rules of every ClusterRole with an ``aggregationRule`` whenever any ClusterRole changes."""
+    """Recomputes the rules of all ClusterRoles with an ``aggregationRule`` when one of them or their parts changes."""
 
     prefix = CLUSTER_ROLE.prefix
 
+    def __init__(self, registry: Registry) -> None:
+        super().__init__(registry)
+        self._selectors: list[JsonObject] | None = None
+        """The selectors of all aggregated roles, as of the last time that their rules were computed."""
+        self._used: set[str] = set()
+        """The storage keys of the roles that took part in that."""
+
     @override
     def on_event(self, event: Event) -> None:
-        self.queue.add(CLUSTER_ROLE.plural)
+        self.queue.add(_ALL if self._selectors is None else event.key)
 
     @override
     async def reconcile(self, key: str) -> None:
-        roles = [json.decode(entry.value) async for entry in time_sliced(self.cache.list(self.prefix).entries)]
+        if key == _ALL:
+            await self._aggregate(await self._roles_that_take_part())
+        elif key in self._used or (
+            (entry := self.cache.get(key)) and await _takes_part(entry.value, self._selectors or ())
+        ):
+            self.queue.add(_ALL)
+
+    async def _roles_that_take_part(self) -> list[JsonObject]:
+        entries = self.cache.list(self.prefix).entries
+        selectors = [each async for entry in time_sliced(entries) for each in _selectors_of(entry.value) or ()]
+        used = [entry async for entry in time_sliced(entries) if await _takes_part(entry.value, selectors)]
+        self._selectors, self._used = selectors, {entry.key for entry in used}
+        return [json.decode(entry.value) async for entry in time_sliced(used)]
+
+    async def _aggregate(self, roles: Sequence[JsonObject]) -> None:
         failure = None
         # In reverse order, the default roles settle in one pass: view is part of edit, which is part of admin.
         async for role in time_sliced(reversed(roles)):
