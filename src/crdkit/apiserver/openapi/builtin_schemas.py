@@ -1,8 +1,8 @@
 """Adds description texts to the schemas of built-in types, for the ``/openapi`` endpoints."""
 
 import tomllib
-from collections.abc import Iterable, Iterator, Mapping
-from functools import cache
+from collections.abc import Iterable, Mapping
+from functools import cache, lru_cache
 from pathlib import Path
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -31,9 +31,16 @@ def collect(names: Iterable[str], kube: KubeVersion) -> dict[str, JsonObject]:
     while pending:
         name = pending.pop()
         if name not in schemas:
-            schemas[name] = _with_descriptions(name, openapi_schema(name, kube))
-            pending += _references(schemas[name])
+            schemas[name], references = _published(name, kube)
+            pending += references
     return schemas
+
+
+@lru_cache(maxsize=64)  # Every document has the types of meta/v1.
+def _published(name: str, kube: KubeVersion) -> tuple[JsonObject, list[str]]:
+    """Return the schema of a type with its descriptions, and the names of the types to which it refers."""
+    schema = _with_descriptions(name, openapi_schema(name, kube))
+    return schema, _references(schema)
 
 
 def _with_descriptions(name: str, schema: JsonObject) -> JsonObject:
@@ -60,9 +67,14 @@ def _kind_descriptions(kind: str) -> Mapping[str, str]:
     return common
 
 
-def _references(schema: JsonObject) -> Iterator[str]:
-    if "$ref" in schema:
-        yield schema["$ref"].removeprefix(REF_PREFIX)
-    elements = [schema[key] for key in ("items", "additionalProperties") if key in schema]
-    for child in (*schema.get("properties", {}).values(), *schema.get("allOf", ()), *elements):
-        yield from _references(child)
+def _references(schema: JsonObject) -> list[str]:
+    names, pending = [], [schema]
+    while pending:
+        for key, value in pending.pop().items():
+            if key == "$ref":
+                names.append(value.removeprefix(REF_PREFIX))
+            elif key in ("properties", "allOf"):
+                pending += value.values() if key == "properties" else value
+            elif key in ("items", "additionalProperties"):
+                pending.append(value)
+    return names

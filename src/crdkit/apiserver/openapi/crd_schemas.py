@@ -26,6 +26,9 @@ _FLAGS: Final = frozenset(
     }
 )
 _COMBINATORS: Final = ("allOf", "anyOf", "oneOf")
+_TEXT_KEYWORDS: Final = frozenset({"type", "format", "description"})
+_NESTING: Final = frozenset({"properties", "items", "additionalProperties", "not", *_COMBINATORS})
+_RARE: Final = _NESTING - {"properties"} | {"x-kubernetes-int-or-string", "x-kubernetes-embedded-resource"}
 _DOCUMENTATION: Final = frozenset({"example", "externalDocs"})
 _INTEGER_OR_STRING: Final = [{"type": "integer"}, {"type": "string"}]
 
@@ -127,7 +130,10 @@ def _as_embedded(schema: JsonObject) -> JsonObject:
 
 
 class _Publisher:
-    """Recursively converts a CRD schema to the form that kube-apiserver serves in OpenAPI v3, or in v2 if ``v2``."""
+    """Recursively converts a CRD schema to the form that kube-apiserver serves in OpenAPI v3, or in v2 if ``v2``.
+
+    The result shares unchanged parts with the schema, and must not be modified.
+    """
 
     def __init__(self, kube: KubeVersion, *, v2: bool) -> None:
         self._keywords = (
@@ -136,15 +142,16 @@ class _Publisher:
         self._v2 = v2
 
     def __call__(self, node: JsonObject) -> JsonObject:
-        result = {key: value for key, value in node.items() if self._is_published(key, value)}
-        result.update(self._children(node))
-        if node.get("x-kubernetes-int-or-string") and not self._v2:
-            _unfold_int_or_string(result)
-        if node.get("x-kubernetes-embedded-resource") and not (
-            self._v2 and node.get("x-kubernetes-preserve-unknown-fields")
-        ):
-            return _as_embedded(result)
-        return result
+        if node.keys() <= _TEXT_KEYWORDS and all(node.values()):  # Most nodes are such leaves.
+            return node
+        result = {
+            key: value
+            for key, value in node.items()
+            if (value if key in _TEXT_KEYWORDS else key not in _NESTING and self._is_published(key, value))
+        }
+        if properties := node.get("properties"):
+            result["properties"] = {name: self(child) for name, child in properties.items()}
+        return result if _RARE.isdisjoint(node) else self._complete(node, result)
 
     def _is_published(self, key: str, value: Json) -> bool:
         """Return whether a CRD schema keyword, such as ``maxLength: 3``, is copied as it is to the OpenAPI document.
@@ -162,16 +169,20 @@ class _Publisher:
             and not (key == "example" and value == {})
         )
 
-    def _children(self, node: JsonObject) -> JsonObject:
-        result: JsonObject = {}
-        if properties := node.get("properties"):
-            result["properties"] = {name: self(child) for name, child in properties.items()}
+    def _complete(self, node: JsonObject, result: JsonObject) -> JsonObject:
+        """Add to ``result`` what follows from the `_RARE` keywords of the CRD's ``node``, and return it."""
         for key in ("items", "additionalProperties", "not"):
             if (child := node.get(key)) is not None:
                 result[key] = self(child) if isinstance(child, dict) else child
         for key in _COMBINATORS:
             if branches := node.get(key):
                 result[key] = [self(branch) for branch in branches]
+        if node.get("x-kubernetes-int-or-string") and not self._v2:
+            _unfold_int_or_string(result)
+        if node.get("x-kubernetes-embedded-resource") and not (
+            self._v2 and node.get("x-kubernetes-preserve-unknown-fields")
+        ):
+            return _as_embedded(result)
         return result
 
 

@@ -3,10 +3,10 @@
 import asyncio
 from collections.abc import Iterable, Sequence
 from email.utils import formatdate
-from hashlib import sha512
+from hashlib import sha256, sha512
 from importlib.metadata import version as package_version
 from time import time
-from typing import Final
+from typing import Final, NamedTuple
 from urllib.parse import quote
 from weakref import WeakKeyDictionary
 
@@ -38,6 +38,13 @@ class EncodedDocument:
     compressed: bytes | None = None
 
 
+class _SpecSummary(NamedTuple):
+    """The hash of a CRD's spec, and whether the spec is free of numbers that Go writes in its own way."""
+
+    digest: str
+    is_plain: bool
+
+
 class DocumentSource:
     """The built-in kinds and CRD versions that one OpenAPI document describes, and its cached JSON and protobuf.
 
@@ -64,7 +71,7 @@ class OpenAPIHandler:
         self._kinds = tuple(kinds)
         self._kube = kube
         self._etag_salt = f"{package_version('crdkit')} {kube.release} {sorted(kube.flipped_gates)} {sorted(kube.apis)}"
-        self._spec_digests: WeakKeyDictionary[CRD, str] = WeakKeyDictionary()
+        self._summaries: WeakKeyDictionary[CRD, _SpecSummary] = WeakKeyDictionary()
         self._generation = -1
         self._refresh_lock = asyncio.Lock()
         self._v2_source = DocumentSource("")
@@ -119,7 +126,10 @@ class OpenAPIHandler:
 
         def serialize() -> bytes:
             document = build(source.kinds, source.versions, self._kube)
-            return json.encode(document) if media_type == JSON else gnostic.encode(document)
+            if media_type != JSON:
+                return gnostic.encode(document)
+            is_plain = all(self._summary(version.crd).is_plain for version in source.versions)
+            return json.compact(json.encode_without_floats(document) if is_plain else json.encode(document))
 
         async with source.lock:
             if media_type not in source.encodings:
@@ -167,9 +177,13 @@ class OpenAPIHandler:
         return dict(sorted(sources.items()))
 
     def _digest(self, version: CRDVersion) -> str:
-        if version.crd not in self._spec_digests:
-            self._spec_digests[version.crd] = sha512(json.encode(version.crd.spec)).hexdigest()
-        return version.name + self._spec_digests[version.crd]
+        return version.name + self._summary(version.crd).digest
+
+    def _summary(self, crd: CRD) -> _SpecSummary:
+        if (summary := self._summaries.get(crd)) is None:
+            encoded, is_plain = json.encode_checked(crd.spec)
+            summary = self._summaries[crd] = _SpecSummary(sha256(encoded).hexdigest(), is_plain)
+        return summary
 
     def _etag(self, inputs: Iterable[str]) -> str:
         return sha512("\n".join((self._etag_salt, *inputs)).encode()).hexdigest().upper()

@@ -1,5 +1,6 @@
 """The path and query parameters that the OpenAPI documents list for each operation, such as list or patch."""
 
+from functools import cache
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.features import Feature
@@ -53,12 +54,18 @@ class Parameter(NamedTuple):
     location: str = "query"
 
 
-def parameters_for(action: str, path: str, kind: str, kube: KubeVersion, *, builtin: bool) -> list[Parameter]:
-    """Return the OpenAPI parameters of an operation, sorted by name.
+def parameters_for(action: str, path: str, kind: str, kube: KubeVersion, *, builtin: bool) -> frozenset[Parameter]:
+    """Return the OpenAPI parameters of an operation.
 
     ``action`` is its ``x-kubernetes-action``, such as ``list`` or ``put``, and ``path`` is a template such as
     ``/api/v1/nodes/{name}``. ``builtin`` is False for custom resources, whose parameters differ slightly.
     """
+    parameters = _common_parameters(action, "{namespace}" in path, builtin, kube)
+    return parameters | {Parameter("name", "string", f"name of the {kind}", "path")} if "{name}" in path else parameters
+
+
+@cache
+def _common_parameters(action: str, has_namespace: bool, builtin: bool, kube: KubeVersion) -> frozenset[Parameter]:
     described = descriptions()["parameters"]
     options = (_BUILTIN_OPTIONS if builtin else _OPTIONS_BY_ACTION)[action]
     parameters = [
@@ -66,8 +73,6 @@ def parameters_for(action: str, path: str, kind: str, kube: KubeVersion, *, buil
         for name, json_type in {**options, "pretty": "string"}.items()
         if name != "shardSelector" or kube.has(Feature.SHARD_SELECTOR)
     ]
-    if "{namespace}" in path:
+    if has_namespace:
         parameters.append(Parameter("namespace", "string", described["namespace"], "path"))
-    if "{name}" in path:
-        parameters.append(Parameter("name", "string", f"name of the {kind}", "path"))
-    return sorted(parameters)
+    return frozenset(parameters)

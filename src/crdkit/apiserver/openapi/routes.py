@@ -1,6 +1,7 @@
 """Describes the URL paths and operations of each resource, for the ``paths`` section of both OpenAPI v2 and v3."""
 
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
@@ -103,11 +104,14 @@ def referenced_schemas(routes: Iterable[Route]) -> set[str]:
     }
 
 
+@lru_cache(maxsize=256)
 def camel_case(name: str, *, capitalize: bool = False) -> str:
     """Convert a name to camel case for OpenAPI operation IDs and tags: ``cert-manager.io`` gives ``certManagerIo``.
 
     ``capitalize`` also makes the first letter uppercase.
     """
+    if name.isascii() and name.isalpha():
+        return name[0].upper() + name[1:] if capitalize else name
     letters = []
     for index, letter in enumerate(name):
         if letter.isalpha() or letter == "_" or (index and letter.isdecimal()):
@@ -156,13 +160,8 @@ class _Resource:
         parameters = {
             action: parameters_for(action.name, path, self.kind, kube, builtin=self.builtin) for action in actions
         }
-        shared = set.intersection(*map(set, parameters.values()))
-        operations = [
-            self._operation(
-                action, path, target, [parameter for parameter in parameters[action] if parameter not in shared]
-            )
-            for action in actions
-        ]
+        shared = frozenset.intersection(*parameters.values())
+        operations = [self._operation(action, path, target, sorted(parameters[action] - shared)) for action in actions]
         yield Route(path, operations, sorted(shared))
 
     def _operation(self, action: Action, path: str, target: Subresource, parameters: list[Parameter]) -> Operation:
@@ -174,7 +173,7 @@ class _Resource:
         responses = {"list": self.list_schema, "delete": f"{META}Status", "deletecollection": f"{META}Status"}
         return Operation(
             action=action,
-            operation_id=action.id_prefix + "".join(camel_case(s, capitalize=True) for s in (group, version, noun)),
+            operation_id=action.id_prefix + "".join([camel_case(s, capitalize=True) for s in (group, version, noun)]),
             description=action.description.format(
                 kind=self.kind, article=_article(self.kind), part=f"{target.name} of " if target.name else ""
             ),

@@ -1,6 +1,7 @@
 """The OpenAPI v3 document of one group version."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
+from functools import lru_cache
 from http import HTTPStatus
 
 from crdkit.apiextensions.crd.model import CRDVersion
@@ -62,10 +63,12 @@ def _operation(operation: Operation) -> JsonObject:
     }
 
 
-def _content(schema: str, media_types: Iterable[str]) -> JsonObject:
+@lru_cache(maxsize=256)
+def _content(schema: str, media_types: tuple[str, ...]) -> JsonObject:
     return {media_type: {"schema": reference(schema)} for media_type in sorted(media_types)}
 
 
+@lru_cache(maxsize=256)
 def _parameter(parameter: Parameter) -> JsonObject:
     return {
         "name": parameter.name,
