@@ -42,7 +42,9 @@ async def update_crd(registry: Registry, name: str, change: Callable[[JsonObject
                 return
             new = {**new, "metadata": dict(new["metadata"])}
             await update_managed_fields(endpoint, new, crd.raw, APISERVER_MANAGER)
-            await registry.store.put(resource, entry.key, await resource.encode(new), entry.revision)
+            canonical = resource.serializations.is_canonical(entry)  # Conditions and finalizers have no defaults.
+            encoded = await resource.encode(new)
+            await registry.store.put(resource, entry.key, encoded, entry.revision, canonical=canonical)
             return
 
 

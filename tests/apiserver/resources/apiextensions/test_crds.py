@@ -320,3 +320,12 @@ async def test_patch_keeps_kind_and_managed_fields(api: Api, patch: object, how:
         "apiextensions.k8s.io/v1",
     )
     assert response.body["metadata"]["managedFields"] == before["metadata"]["managedFields"]
+
+
+async def test_established_crd_is_served_from_its_stored_bytes(api: Api) -> None:
+    await api.create_crd()
+    resource = api.registry.crd_resource
+    entry = api.registry.cache.get(resource.info.key("", "kilns.example.com"))
+    assert b'"Established"' in entry.value
+    assert resource.serializations.is_canonical(entry)
+    assert (await resource.reencode(entry.value)).data == entry.value

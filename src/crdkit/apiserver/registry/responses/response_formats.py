@@ -73,7 +73,7 @@ def object_reader(endpoint: Endpoint, request: Request) -> ObjectReader:
     )
     if needs_whole_object or endpoint.has_own_kind:
         return endpoint.read
-    return partial(endpoint.resource.read_summary, only_metadata=not is_table)
+    return partial(endpoint.resource.read_summary, only_metadata=not is_table or endpoint.table.reads_only_metadata)
 
 
 async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> bytes:

@@ -43,6 +43,8 @@ class Table:
     """Returns the conditions of an object's row, for kinds whose rows can have any."""
     reads_managed_fields: bool = False
     """Whether a cell may depend on managedFields. Otherwise they are not parsed."""
+    reads_only_metadata: bool = False
+    """Whether the rest of an object need not be parsed."""
 
     def definitions(self) -> list[JsonObject]:
         """Return the Table's ``columnDefinitions`` field."""
