@@ -436,6 +436,6 @@ def record(case: Case, directory: Path) -> Exploration:
         arguments += ["--", *case.operator, *case.bugs.split()]
     command = [sys.executable, "-c", _RECORDING, "explore", "--recovery-timeout=3s", *arguments]
     result = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
-    assert (directory / "runs.gz").exists(), result.stderr
+    assert (directory / "runs.jsonl").exists(), result.stderr
     assert "internal error" not in result.stderr, result.stderr
     return recordings.load("runs", directory)
