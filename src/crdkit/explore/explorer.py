@@ -26,8 +26,8 @@ from crdkit.explore.runs.worker import Job, JobEnded, Message, Question
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.transcripts.histories import History, PlannedHistory, ReferenceRun, TimeoutReference
 from crdkit.explore.transcripts.transcript import Transcript
-from crdkit.explore.verdicts.differences import Error
 from crdkit.explore.verdicts.evaluator import Evaluator, MissingEvidence, Result
+from crdkit.explore.verdicts.rules import Error
 from crdkit.explore.verdicts.waiting import Waiting
 
 logger = logging.getLogger(__name__)

@@ -18,7 +18,7 @@ from crdkit.explore.transcripts.histories import (
 from crdkit.explore.transcripts.keys import key_of
 from crdkit.explore.transcripts.requests import Request
 from crdkit.explore.transcripts.transcript import Change, Failure, Line, Phase
-from crdkit.explore.verdicts.differences import Error
+from crdkit.explore.verdicts.rules import Error
 from scripts.support import ROOT
 from tests.support.explore.builders import (
     RETRYING,

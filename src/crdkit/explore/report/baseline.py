@@ -14,23 +14,12 @@ from crdkit.checkers.report.baseline import Baseline, BaselineEntry, identity_of
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.explore.transcripts.histories import selects
 from crdkit.explore.transcripts.transcript import Exploration
-from crdkit.explore.verdicts.differences import FROM_LOG, DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result
+from crdkit.explore.verdicts.rules import DifferenceRule, Trait
 from crdkit.explore.verdicts.verdict import Observation
 
 _NOT_COVERED: Final = "not-covered"
-_SHOWN_BY_ONE_RUN: Final = frozenset(
-    rule.value
-    for rule in (
-        *FROM_LOG,
-        DifferenceRule.REJECTED_WRITE,
-        DifferenceRule.FAILED_REQUEST,
-        DifferenceRule.ENDLESS_WRITES,
-        DifferenceRule.TERMINATING,
-        DifferenceRule.LEFTOVER,
-    )
-)
-"""The rules that need no comparison, so that a reference can have them as findings of its own."""
+_SHOWN_BY_ONE_RUN: Final = frozenset(rule.value for rule in DifferenceRule if rule.has(Trait.OF_ONE_RUN))
 _SEPARATOR: Final = ", after "
 """What follows the scope in the message of an entry. `_SIGNATURE` follows the step."""
 _SIGNATURE: Final = " - "

@@ -15,19 +15,12 @@ from crdkit.explore.transcripts.histories import Edit, History, Renaming
 from crdkit.explore.transcripts.keys import NAMESPACE
 from crdkit.explore.transcripts.output import logged_errors
 from crdkit.explore.transcripts.transcript import Phase, StepTranscript
-from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, OF_OBJECTS, Difference, DifferenceRule, Error
+from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.rules import DifferenceRule, Error, Trait
 from crdkit.explore.verdicts.verdict import Observation
 
 _BY_SIMPLICITY: Final = ("reference", "edits", "drift", "neighbors", "names", "upgrade", "faults")
 """The checks, beginning with the one whose histories are the easiest to understand and to repeat by hand."""
-_ONE_REMEDY: Final = (
-    *CONVENTIONS,
-    DifferenceRule.REGENERATED,
-    DifferenceRule.LEFTOVER,
-    DifferenceRule.OVERLAPPING_SELECTOR,
-)
-"""The rules that make a single finding for all objects, since one fix, such as setting owners, usually covers all."""
-_HANDLER_FAILURES: Final = (DifferenceRule.EXCEPTION, DifferenceRule.UNFINISHED)
 
 
 class Occurrence(NamedTuple):
@@ -73,7 +66,11 @@ def is_unapplied_edit(observation: Observation) -> bool:
     """Return whether a warning follows an edit, or its undoing, for which the operator has changed no other object."""
     history = observation.transcript.history
     step = observation.step
-    if not isinstance(history, Edit) or step.phase is Phase.SCENARIO or observation.difference.rule not in OF_OBJECTS:
+    if (
+        not isinstance(history, Edit)
+        or step.phase is Phase.SCENARIO
+        or not observation.difference.rule.has(Trait.OF_OBJECTS)
+    ):
         return False
     written = {request.key for request in step.requests if request.changed}
     # A status that is wrong although the operator has written it has another cause.
@@ -104,8 +101,8 @@ def _has_created(step: StepTranscript) -> bool:
 def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
     """Yield the occurrences for the observations of one history.
 
-    In each step, every error is an occurrence, and so is each rule in `_ONE_REMEDY`. The other warnings go with the
-    first error as its likely consequences, or else make one occurrence together.
+    In each step, every error is an occurrence, and so is each rule with `Trait.ONE_REMEDY`. The other warnings go with
+    the first error as its likely consequences, or else make one occurrence together.
     """
     ordered = sorted(observations, key=lambda observation: (observation.step.title, observation.difference.rank))
     for members in grouped(ordered, lambda observation: observation.step.title).values():
@@ -130,7 +127,7 @@ def _own_remedy(of_step: Sequence[Observation], warning: Observation) -> frozens
     left_namespaces = with_error.intersection(difference.key for difference in alike)
     if warning.difference.key and _namespace_of(warning.difference.key) in left_namespaces:
         return frozenset()
-    return frozenset(_ONE_REMEDY) & {rule}
+    return frozenset([rule] if rule.has(Trait.ONE_REMEDY) else ())
 
 
 def _namespace_of(key: ObjectKey) -> ObjectKey:
@@ -162,16 +159,16 @@ def _key(occurrence: Occurrence) -> object:
     difference = lead.difference
     if is_of_failed_guess(lead):
         return "guess"
-    if difference.rule in _ONE_REMEDY:
+    if difference.rule.has(Trait.ONE_REMEDY):
         return difference.error, difference.rule
     if difference.error is Error.CRASH:
         # Without a stack trace, only histories with the same topic, such as edits of one field, share a cause.
-        signatures = [other.signature for other in occurrence.differences if other.rule in FROM_LOG]
+        signatures = [other.signature for other in occurrence.differences if other.rule.has(Trait.FROM_LOG)]
         return difference.rule, signatures[-1] if signatures else occurrence.history.topic
-    if difference.error or difference.rule in FROM_LOG:
+    if difference.error or difference.rule.has(Trait.FROM_LOG):
         return difference.symptom
     check = occurrence.history.check
-    failures = [other.signature for other in occurrence.differences if other.rule in _HANDLER_FAILURES]
+    failures = [other.signature for other in occurrence.differences if other.rule.has(Trait.HANDLER_FAILURE)]
     if failures and not difference.is_destructive:
         return check, failures[0]
     if is_unapplied_edit(lead):
@@ -200,6 +197,6 @@ def _likelihood(occurrence: Occurrence) -> tuple[object, ...]:
         not lead.is_in_fresh_install,
         difference.rule is not DifferenceRule.PANIC,
         occurrence.history.check == "names",
-        difference.rule in CONVENTIONS,
+        difference.rule.has(Trait.CONVENTION),
         difference.is_record,
     )

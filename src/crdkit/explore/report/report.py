@@ -21,9 +21,10 @@ from crdkit.explore.transcripts.histories import selects
 from crdkit.explore.transcripts.ignore import entry_for
 from crdkit.explore.transcripts.keys import describe
 from crdkit.explore.transcripts.output import as_pattern
-from crdkit.explore.verdicts.differences import Difference, Error
+from crdkit.explore.verdicts.differences import Difference
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
 from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.rules import Error
 from crdkit.explore.verdicts.verdict import Observation
 from crdkit.testing.traces import files
 

@@ -21,9 +21,9 @@ from crdkit.explore.transcripts.cutting import cut
 from crdkit.explore.transcripts.fields import TIME, sorted_fields, without_times
 from crdkit.explore.transcripts.keys import JOB, describe, is_custom, key_of
 from crdkit.explore.transcripts.output import describe_line, logged_errors
-from crdkit.explore.verdicts.differences import DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.testing.traces import reading
 from crdkit.testing.traces import summary as trace_summary
 

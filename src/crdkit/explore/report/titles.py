@@ -7,39 +7,10 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.explore.report.groups import is_of_failed_guess, is_unapplied_edit
 from crdkit.explore.transcripts import histories, keys
 from crdkit.explore.transcripts.transcript import Phase
-from crdkit.explore.verdicts.differences import DifferenceRule, Error
 from crdkit.explore.verdicts.evaluator import Result
+from crdkit.explore.verdicts.rules import DifferenceRule, Error
 from crdkit.explore.verdicts.verdict import Observation
 
-_OUTCOMES: Final = {
-    DifferenceRule.CRASH: "the operator crashes",
-    DifferenceRule.WEBHOOK_FAILED: "a webhook crashes or cannot be reached",
-    DifferenceRule.PANIC: "the operator logs a panic",
-    DifferenceRule.STEP_FAILED: "a step of the scenario does not succeed",
-    DifferenceRule.STEP_REJECTED: "the server rejects a step of the scenario",
-    DifferenceRule.REJECTED_WRITE: "the server rejects a write to {subjects}",
-    DifferenceRule.UNUSABLE: "a client cannot read or update {subjects}",
-    DifferenceRule.CREATED_DURING_DELETION: "the operator keeps creating {subjects} again",
-    DifferenceRule.NOT_REPAIRED: "the operator does not repair {subjects}",
-    DifferenceRule.RECREATED: "{subject} is deleted and created again",
-    DifferenceRule.TERMINATING: "the deletion of {subjects} does not end",
-    DifferenceRule.MISSING: "{subject} does not exist, unlike in a fresh install",
-    DifferenceRule.EXTRA: "{subject} exists, unlike in a fresh install",
-    DifferenceRule.REGENERATED: "{subject} has a new random value in {fields}",
-    DifferenceRule.INCONSISTENT: "{subject} has another random value than its source in {fields}",
-    DifferenceRule.DIFFERENT: "{subject} differs from a fresh install in {fields}",
-    DifferenceRule.LEFTOVER: "the deletion of the custom resource leaves {subjects}",
-    DifferenceRule.OVERLAPPING_SELECTOR: "the pods of another custom resource are selected by {subjects}",
-    DifferenceRule.STALE_PODS: "the pods of {subjects} keep running with their earlier configuration",
-    DifferenceRule.ENDLESS_WRITES: "the operator never stops writing {subjects}",
-    DifferenceRule.RESTARTED: "the pods of {subjects} are restarted",
-    DifferenceRule.FAILED_REQUEST: "a request for {subjects} does not succeed",
-    DifferenceRule.NOT_READY: "{subject} has fewer ready pods than in a fresh install",
-    DifferenceRule.EXCEPTION: "the operator logs a stack trace",
-    DifferenceRule.REPEATED_ERROR: "the operator keeps logging an error",
-    DifferenceRule.UNFINISHED: "a kopf handler does not finish for {subjects}",
-    DifferenceRule.WAIT: "a wait of the scenario times out",
-}
 _FAULTS: Final = {
     "kill": "After a restart of the operator",
     "error": "After a failed request",
@@ -128,7 +99,7 @@ def input_of(observation: Observation) -> str:
 
 
 def _outcome(observation: Observation) -> str:
-    """Return the end of a title, which says what has followed, with the placeholders of `_OUTCOMES`."""
+    """Return the end of a title, which says what has followed, with the placeholders of `DifferenceRule`."""
     difference = observation.difference
     if difference.rule is DifferenceRule.EXTRA and difference.key and keys.is_pattern(difference.key):
         return "there are more of {subject} than in a fresh install"
@@ -136,7 +107,7 @@ def _outcome(observation: Observation) -> str:
         return "{subject} has no counterpart"
     if difference.error is Error.DELETED_DATA:
         return "{subject} is deleted with its data"
-    return _OUTCOMES[difference.rule]
+    return difference.rule.outcome
 
 
 def _listed(items: Iterable[str], conjunction: str) -> str:

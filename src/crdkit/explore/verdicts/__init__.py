@@ -4,12 +4,13 @@ The input is an `Exploration`, whose terms (history, transcript, step, reference
 runs a program or reads a clock, so the same input gives the same verdicts. crdkit has no specification of the operator,
 so this package reports what has happened, and does not decide what the operator should have done.
 
-The evaluation has five steps:
+The modules, in the order of the evaluation:
 
 - `reference` learns from the reference runs what a fresh install looks like. `soundness` finds the problems of the
   setup that make it pointless to go on, and `fresh_install` finds the bugs that the reference runs show by themselves.
 - `comparison` and `external_changes` list the differences of each step of another transcript. Their sources are
   `differences` (objects, as `state` presents them), `activity` (requests, exits and the log) and `invariants`.
+- `rules` has the table of the sorts of difference.
 - `exemptions` removes the differences that are noise, and `errors` marks the few that are errors. Every other
   difference is a warning.
 - `verdict` collects the remaining differences of one transcript.

@@ -16,7 +16,8 @@ from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.output import is_panic, is_webhook_failure, root_cause, signature_of, summarize
 from crdkit.explore.transcripts.requests import REPEATS, Request, Target, rejections
 from crdkit.explore.transcripts.transcript import Failure, Line, StepTranscript
-from crdkit.explore.verdicts.differences import Difference, DifferenceRule
+from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import is_deleted
 

@@ -9,7 +9,6 @@ The differences are raw: the exemptions, and the decision which differences are 
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.manifests.identity import ObjectKey
@@ -19,13 +18,11 @@ from crdkit.explore.transcripts.histories import Deletion, Edit, PassingChange, 
 from crdkit.explore.transcripts.requests import REPEATS
 from crdkit.explore.transcripts.transcript import Phase
 from crdkit.explore.verdicts import activity, differences, invariants
-from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule
+from crdkit.explore.verdicts.differences import WITH_DATA, Difference
 from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.rules import DifferenceRule, Trait
 from crdkit.explore.verdicts.state import State, TranscriptStates
 from crdkit.simulation.objects import uid_of
-
-_SIGNS_OF_NO_CREATE: Final = (DifferenceRule.MISSING, DifferenceRule.NOT_READY, DifferenceRule.UNFINISHED)
-"""The rules which show that the operator has not finished creating the objects for a sample."""
 
 
 class Comparison:
@@ -195,7 +192,7 @@ class Comparison:
 
         An annotation does not count, since it is often a checksum that follows from another difference.
         """
-        if difference.rule in (DifferenceRule.RECREATED, DifferenceRule.REGENERATED):
+        if difference.rule.has(Trait.DESTRUCTIVE):
             return True
         if difference.key not in self.previous.objects or difference.is_record or "annotations" in difference.path:
             return False
@@ -262,7 +259,7 @@ class Comparison:
             if difference.key is None or difference.key in installed:
                 continue
             is_visible = not self.transcript.is_copy or difference.key.namespace == namespace
-            if is_visible and difference.rule in _SIGNS_OF_NO_CREATE:
+            if is_visible and difference.rule.has(Trait.NO_CREATE):
                 found.append(difference)
         return found
 

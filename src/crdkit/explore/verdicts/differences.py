@@ -1,4 +1,4 @@
-"""`Difference`, the record of one thing that a step has and a working fresh install lacks, and its classification.
+"""`Difference`, the record of one thing that a step has and a working fresh install lacks.
 
 A difference has a `DifferenceRule`, which says what sort of thing was seen, and may have an `Error`, which says that it
 fails the command. Two runs seldom differ in exactly the same words, so differences are matched by their
@@ -6,7 +6,6 @@ fails the command. Two runs seldom differ in exactly the same words, so differen
 """
 
 import base64
-import enum
 from collections.abc import Iterable, Iterator
 from itertools import takewhile, zip_longest
 from typing import Final, NamedTuple
@@ -18,6 +17,7 @@ from crdkit.checkers.report.findings import field_text
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.fields import Fields, changed_paths, sorted_fields, without_items, without_times
 from crdkit.explore.transcripts.transcript import OUTDATED
+from crdkit.explore.verdicts.rules import DifferenceRule, Error, Trait
 from crdkit.explore.verdicts.state import State, words
 from crdkit.simulation.objects import uid_of
 
@@ -28,86 +28,9 @@ _MIN_RANDOM_LENGTH: Final = 8
 _DELETION_TIMESTAMP: Final = METADATA / "deletionTimestamp"
 _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resources")
 """The fields that operators usually copy as a whole, so that a wrong ``labels.a`` and ``labels.b`` are one symptom."""
-
-
-class DifferenceRule(enum.Enum):
-    """The ways in which a run can differ. Likely causes come before likely consequences, and reports keep that order.
-
-    ``report/titles.py`` has a sentence for each rule.
-    """
-
-    CRASH = "crash"
-    WEBHOOK_FAILED = "webhook-failed"
-    PANIC = "panic"
-    STEP_FAILED = "step-failed"
-    STEP_REJECTED = "step-rejected"
-    REJECTED_WRITE = "rejected"
-    UNUSABLE = "unusable"
-    CREATED_DURING_DELETION = "created-during-deletion"
-    NOT_REPAIRED = "not-repaired"
-    RECREATED = "recreated"
-    TERMINATING = "terminating"
-    MISSING = "missing"
-    EXTRA = "extra"
-    REGENERATED = "regenerated"
-    INCONSISTENT = "inconsistent"
-    DIFFERENT = "different"
-    LEFTOVER = "leftover"
-    OVERLAPPING_SELECTOR = "overlapping-selector"
-    STALE_PODS = "stale-pods"
-    ENDLESS_WRITES = "endless-writes"
-    RESTARTED = "restarted"
-    FAILED_REQUEST = "failed-request"
-    NOT_READY = "not-ready"
-    EXCEPTION = "exception"
-    REPEATED_ERROR = "repeated-error"
-    UNFINISHED = "unfinished"
-    WAIT = "wait"
-
-
-class Error(enum.Enum):
-    """The complete list of errors. One run shows each of them in its requests, its objects or its exit status."""
-
-    CRASH = "crash"
-    REJECTED_WRITE = "rejected-write"
-    NO_REST = "no-rest"
-    STUCK_DELETION = "stuck-deletion"
-    LEFTOVER = "leftover"
-    DELETED_DATA = "deleted-data"
-    OVERLAPPING_SELECTOR = "overlapping-selector"
-
-
-CONVENTIONS: Final = (
-    DifferenceRule.CREATED_DURING_DELETION,
-    DifferenceRule.NOT_REPAIRED,
-    DifferenceRule.STALE_PODS,
-    DifferenceRule.RESTARTED,
-)
-"""The rules that many operators break on purpose, such as by not repairing manual changes.
-
-An operator then usually does so for all its objects, so reports have one finding for each of these rules.
-"""
-OF_OBJECTS: Final = (DifferenceRule.MISSING, DifferenceRule.EXTRA, DifferenceRule.DIFFERENT)
-"""The rules that follow merely from an object's presence or content."""
 WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
 """The kinds whose deletion loses data."""
-FROM_LOG: Final = (DifferenceRule.PANIC, DifferenceRule.EXCEPTION, DifferenceRule.REPEATED_ERROR)
-"""The rules that are found in the operator's output. They have no object, so reports group them by signature."""
-_IRREVERSIBLE: Final = (
-    *FROM_LOG,
-    DifferenceRule.CRASH,
-    DifferenceRule.WEBHOOK_FAILED,
-    DifferenceRule.STEP_FAILED,
-    DifferenceRule.STEP_REJECTED,
-    DifferenceRule.CREATED_DURING_DELETION,
-    DifferenceRule.RECREATED,
-    DifferenceRule.REGENERATED,
-    DifferenceRule.RESTARTED,
-)
-"""The rules about something that has happened, and that no waiting can undo."""
 _RULES: Final = list(DifferenceRule)
-_FAILURES: Final = _RULES[: _RULES.index(DifferenceRule.UNUSABLE) + 1]
-"""The rules which say that something has failed, and so explain the differences of objects beside them."""
 
 
 class Difference(NamedTuple):
@@ -149,7 +72,7 @@ class Difference(NamedTuple):
     @property
     def can_go_away(self) -> bool:
         """Whether waiting for the operator could remove the difference."""
-        return self.rule not in _IRREVERSIBLE
+        return not self.rule.has(Trait.IRREVERSIBLE)
 
     @property
     def ignored_as(self) -> FieldPath:
@@ -173,7 +96,7 @@ class Difference(NamedTuple):
         Examples are a status, an annotation of a custom resource and a logged exception. They are usually consequences
         of another difference, so reports put them last.
         """
-        if self.rule in (DifferenceRule.EXCEPTION, DifferenceRule.UNFINISHED, DifferenceRule.WAIT) or self.is_in_status:
+        if self.rule.has(Trait.RECORD) or self.is_in_status:
             return True
         return self.key is not None and keys.is_custom(self.key) and self.path[:2] == ("metadata", "annotations")
 
@@ -191,7 +114,7 @@ class Difference(NamedTuple):
 
         Claims, pods and annotations come last within a rule, since they usually follow from a workload or a Secret.
         """
-        is_grave = self.is_destructive or self.rule in _FAILURES
+        is_grave = self.is_destructive or self.rule.has(Trait.FAILURE)
         is_secondary = self.is_about(keys.CLAIM, keys.POD) or self.path[-2:-1] == ("annotations",)
         return self.error is None, self.is_record, not is_grave, _RULES.index(self.rule), is_secondary
 

@@ -12,16 +12,10 @@ from crdkit.explore.transcripts.histories import InjectedFault, Neighbor, Renami
 from crdkit.explore.transcripts.transcript import Phase, StepTranscript, requests_in
 from crdkit.explore.verdicts import activity, invariants
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule, Error
+from crdkit.explore.verdicts.differences import WITH_DATA, Difference
+from crdkit.explore.verdicts.rules import DifferenceRule, Error
 from crdkit.explore.verdicts.state import State
 
-_ALWAYS: Final = {
-    DifferenceRule.CRASH: Error.CRASH,
-    DifferenceRule.WEBHOOK_FAILED: Error.CRASH,
-    DifferenceRule.ENDLESS_WRITES: Error.NO_REST,
-    DifferenceRule.OVERLAPPING_SELECTOR: Error.OVERLAPPING_SELECTOR,
-}
-"""The rules that are errors whatever the objects are, each with its error."""
 _DELETIONS: Final = (DifferenceRule.RECREATED, DifferenceRule.MISSING)
 """The rules which show that an object has been deleted, provided that it existed before the step."""
 
@@ -35,8 +29,8 @@ def error_of(difference: Difference, comparison: Comparison) -> Error | None:
     history = comparison.transcript.history
     if isinstance(history, Renaming) and not history.is_plain:
         return None
-    if difference.rule in _ALWAYS:
-        return _ALWAYS[difference.rule]
+    if difference.rule.error:
+        return difference.rule.error
     if difference.rule is DifferenceRule.REJECTED_WRITE and not _is_due_to_input(difference, comparison):
         return Error.REJECTED_WRITE
     if difference.rule is DifferenceRule.TERMINATING and not isinstance(history, InjectedFault):

@@ -12,7 +12,6 @@ import enum
 import logging
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import field, replace
-from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.records import record
@@ -20,15 +19,13 @@ from crdkit.explore.scenario import ExploreError
 from crdkit.explore.transcripts.histories import Edit, History, ReferenceRun, TimeoutReference
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.transcript import Exploration, Transcript
-from crdkit.explore.verdicts.differences import DifferenceRule, Error
 from crdkit.explore.verdicts.exemptions import Policy
 from crdkit.explore.verdicts.reference import Reference, learn_masks
+from crdkit.explore.verdicts.rules import DifferenceRule, Error, Trait
 from crdkit.explore.verdicts.state import Masks
 from crdkit.explore.verdicts.verdict import Observation, Verdict, evaluate, evaluate_reference
 
 logger = logging.getLogger(__name__)
-
-_FAILED_WORK: Final = (DifferenceRule.REJECTED_WRITE, DifferenceRule.FAILED_REQUEST, DifferenceRule.UNFINISHED)
 
 
 class Status(enum.StrEnum):
@@ -288,7 +285,7 @@ class Evaluator:
         sightings = result.sightings(observation)
         # If the reference is broken, no later run can wait for the recovery timeout. A failed request or handler then
         # counts as having lasted.
-        is_settled = self.reference.is_broken and difference.rule in _FAILED_WORK
+        is_settled = self.reference.is_broken and difference.rule.has(Trait.FAILED_WORK)
         if observation.wait_key not in lasting_keys(result.verdicts) and not is_settled:
             return MissingEvidence.NO_WAIT
         if difference.error:

@@ -22,7 +22,8 @@ from crdkit.explore.transcripts.histories import AlteredSamples
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.transcript import Phase, requests_in
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import OF_OBJECTS, Difference, DifferenceRule
+from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.rules import DifferenceRule, Trait
 from crdkit.explore.verdicts.state import State, line_count, words
 
 _NODE_PORTS: Final = ("nodePort", "healthCheckNodePort")
@@ -198,7 +199,7 @@ def _is_also_in_reference(difference: Difference, context: Context) -> bool:
     reference = comparison.reference
     if reference.has_symptom(difference):
         return True
-    if (comparison.step.index, difference.key) in reference.disputed and difference.rule in OF_OBJECTS:
+    if (comparison.step.index, difference.key) in reference.disputed and difference.rule.has(Trait.OF_OBJECTS):
         return True
     if difference.place not in reference.places:
         return False

@@ -18,9 +18,10 @@ from crdkit.explore.transcripts.fields import has_index, without_items
 from crdkit.explore.transcripts.requests import REPEATS, Request
 from crdkit.explore.transcripts.transcript import StepTranscript, requests_in
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import Difference, DifferenceRule, contrast
+from crdkit.explore.verdicts.differences import Difference, contrast
 from crdkit.explore.verdicts.invariants import mentions
 from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.explore.verdicts.state import TranscriptStates, words
 from crdkit.simulation.objects import name_of, namespace_of, uid_of
 

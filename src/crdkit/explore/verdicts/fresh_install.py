@@ -12,7 +12,8 @@ from crdkit.explore.transcripts.output import describe_line, is_panic, logged_er
 from crdkit.explore.transcripts.requests import REPEATS, STREAMS
 from crdkit.explore.transcripts.transcript import StepTranscript
 from crdkit.explore.verdicts import activity, invariants, soundness
-from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule, recreated
+from crdkit.explore.verdicts.differences import WITH_DATA, Difference, recreated
+from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.explore.verdicts.state import TranscriptStates
 
 _FREQUENT: Final = 5

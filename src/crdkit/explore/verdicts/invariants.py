@@ -21,7 +21,8 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.keys import describe, key_of
 from crdkit.explore.transcripts.transcript import StepTranscript
-from crdkit.explore.verdicts.differences import Difference, DifferenceRule
+from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import is_deleted, name_of, namespace_of, selects, uid_of
 

@@ -18,11 +18,11 @@ from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.keys import key_of
 from crdkit.explore.transcripts.transcript import Phase, StepTranscript, Transcript, requests_in
 from crdkit.explore.verdicts import activity, fresh_install, soundness
-from crdkit.explore.verdicts.differences import Difference, DifferenceRule, object_differences
+from crdkit.explore.verdicts.differences import Difference, object_differences
+from crdkit.explore.verdicts.rules import DifferenceRule, Trait
 from crdkit.explore.verdicts.soundness import Problem
 from crdkit.explore.verdicts.state import Masks, State, TranscriptStates
 
-_FAILURES: Final = (DifferenceRule.REPEATED_ERROR, DifferenceRule.REJECTED_WRITE)
 _LOG_LEAD_SECONDS: Final = 0.5
 """An operator may log an exception just before it records the failure in a status."""
 _FAILS: Final = Problem(
@@ -167,7 +167,7 @@ class Reference:
                 return [*problems, _FAILS]
             for difference in fresh_install.differences(states, position, self.ignore):
                 is_ignored = difference.key is not None and self.ignore.matches(difference.key, difference.ignored_as)
-                if difference.rule in _FAILURES and not is_ignored:
+                if difference.rule.has(Trait.NO_INSTALL) and not is_ignored:
                     return [*problems, _FAILS]
         has_acted = any(step.has_writes or step.has_events for step in transcript.steps[1:])
         return problems if has_acted else [*problems, _DOES_NOTHING]

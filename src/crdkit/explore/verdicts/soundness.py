@@ -20,7 +20,7 @@ from crdkit.explore.transcripts.output import as_pattern
 from crdkit.explore.transcripts.requests import REPEATS, rejections
 from crdkit.explore.transcripts.transcript import StepTranscript, Transcript
 from crdkit.explore.verdicts import activity
-from crdkit.explore.verdicts.differences import DifferenceRule
+from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import is_deleted
 from crdkit.testing.traces.stuck import faults_of

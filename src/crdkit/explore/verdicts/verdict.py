@@ -20,11 +20,12 @@ from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.transcript import Phase, StepTranscript, Transcript
 from crdkit.explore.verdicts import fresh_install, soundness
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import Difference, DifferenceRule, merged_items
+from crdkit.explore.verdicts.differences import Difference, merged_items
 from crdkit.explore.verdicts.errors import error_of
 from crdkit.explore.verdicts.exemptions import EXEMPTIONS, IGNORED, Context, Exemption, Policy
 from crdkit.explore.verdicts.external_changes import ExternalChangeComparison, why_untested
 from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.explore.verdicts.state import Masks, TranscriptStates
 
 _PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREPARATION, Phase.PREVIOUS_RELEASE, Phase.DOWN)

@@ -17,8 +17,8 @@ from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.requests import REPEATS, rejections
 from crdkit.explore.transcripts.transcript import Phase, Snapshot, StepTranscript, Transcript
 from crdkit.explore.verdicts import activity, fresh_install, soundness
-from crdkit.explore.verdicts.differences import DifferenceRule
 from crdkit.explore.verdicts.evaluator import Evaluator, lasting_keys
+from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.explore.verdicts.verdict import Verdict
 
