@@ -37,6 +37,17 @@ Case = tuple[Evaluator, Transcript]
 PANIC = 'admission webhook "a" denied the request: panic: runtime error'
 
 
+RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
+
+
+def annotated(value: str) -> JsonObject:
+    return make("ConfigMap", metadata={"annotations": {"id": value}})
+
+
+def template(**annotations: str) -> JsonObject:
+    return make("StatefulSet", spec={"template": {"metadata": {"annotations": annotations}}})
+
+
 def faulty(expected: JsonObject, actual: JsonObject, *others: JsonObject, **options: Any) -> Case:
     """Return a fault that ends with ``actual``. ``others`` are what further references have."""
     return evaluator(*([obj] for obj in (expected, *others)), **options), fault([actual])
@@ -124,6 +135,8 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
     "random-value": (
         lambda: faulty(config("x"), config("z"), config("y")),
         lambda: faulty(config("x"), make("ConfigMap"), config("y")),
+        lambda: with_timeout_reference(faulty(config("x"), make("ConfigMap"), config("y")), [config("z")]),
+        lambda: faulty(annotated("x"), make("ConfigMap"), annotated("y")),
         lambda: faulty(config("key=x\nsize=1"), config("key=z\nsize=2"), config("key=y\nsize=1")),
         lambda: faulty(config("key=x\n"), config("key=z\nextra=1\n"), config("key=y\n")),
         lambda: faulty(config(f"x {LIVE_UID}"), config(f"z {OLD_UID}"), config(f"y {LIVE_UID}")),
@@ -131,6 +144,15 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
             evaluator([secret(key="x")], [secret(key="y")]),
             edit([secret(key="y")], [secret(key="edited-value")], [secret(key="y")]),
         ),
+    ),
+    "random-value: keys": (
+        lambda: faulty(kite(pods={"x": 1}), kite(pods={"z": 1}), kite(pods={"y": 1})),
+        lambda: faulty(kite(pods={"x": 1}), kite(), kite(pods={"y": 1})),
+    ),
+    "restart-time": (
+        lambda: edited([template()], [template()], [template(**{RESTARTED_AT: "now"})]),
+        lambda: edited([template()], [template(**{RESTARTED_AT: "now"})], [template()]),
+        lambda: edited([template()], [template()], [template(other="now")]),
     ),
     "list-order": (
         lambda: faulty(rules("tolerations", "a", "b"), rules("tolerations", "b", "a")),

@@ -6,7 +6,8 @@ import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.transcripts.histories import NamespaceDeletion, ReferenceRun, TimeoutReference
+from crdkit.explore.transcripts.histories import InjectedFault, NamespaceDeletion, ReferenceRun, TimeoutReference
+from crdkit.explore.transcripts.requests import Target
 from crdkit.explore.transcripts.transcript import Phase, StepTranscript
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.evaluator import Evaluator
@@ -76,6 +77,16 @@ def test_a_shared_leftover_of_the_references_hides_no_other_of_its_kind() -> Non
     steps[1].phase = Phase.EXTERNAL_CHANGE
     verdict = explored([shared], [shared], [shared]).evaluate(transcript(NamespaceDeletion(1, "default", []), *steps))
     assert [own.difference.subject for own in verdict.observations if own.difference.error] == ["ConfigMap default/a"]
+
+
+@pytest.mark.parametrize(("ignore", "expected"), [([], ["leftover"]), (["PersistentVolumeClaim: leftover"], [])])
+def test_a_leftover_after_a_fault_is_one_difference(ignore: list[str], expected: list[str]) -> None:
+    steps = deletion([claim("1Gi")], [claim("1Gi")])
+    steps[1].phase = Phase.FAULT
+    history = InjectedFault("error", 2, Target("delete", "", "persistentvolumeclaims", "", "default", "a"))
+    references = [transcript(ReferenceRun(number), *deletion([claim("1Gi")], [])) for number in range(2)]
+    verdict = evaluator_of(references, ignore).evaluate(transcript(history, *steps, has_fired=True))
+    assert [own.difference.rule.value for own in verdict.observations] == expected
 
 
 def test_data_and_its_password_are_a_warning_and_hide_no_other_leftover() -> None:

@@ -3,6 +3,7 @@
 from fnmatch import fnmatchcase
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apiserver.resources.apiregistration.automanaged import AUTOMANAGED
@@ -23,6 +24,8 @@ VOLUME: Final = GroupKind("", "PersistentVolume")
 WORKLOAD_GROUPS: Final = ("apps", "batch")
 """The API groups of the built-in kinds that create pods, such as Deployment and Job."""
 JOB_NAME_LABEL: Final = "batch.kubernetes.io/job-name"
+RESTART_TIME: Final = SPEC / "template" / "metadata" / "annotations" / "kubectl.kubernetes.io/restartedAt"
+"""The field that ``kubectl rollout restart`` sets in a workload."""
 MAX_GENERATED_PREFIX: Final = 58
 """How many characters of a generateName the server uses."""
 _WITH_ROLLOUTS: Final = (GroupKind("apps", "Deployment"), GroupKind("apps", "DaemonSet"), STATEFUL_SET)

@@ -92,23 +92,29 @@ def _is_random(difference: Difference, context: Context) -> bool:
     CrateDB's operator generates a password, which may differ as a whole. Azimuth's CaaS operator puts a generated SSH
     key into a file in a ConfigMap. Such a value must keep its number of lines and the words that all references share,
     so that a lost setting beside the key is still found. It must not have the UID of a deleted object either. A field
-    that only some references have is always exempted.
+    that only some references have is always exempted, and so are the random keys of a map, unless it has none at all.
     """
     if difference.rule is not DifferenceRule.DIFFERENT or difference.key is None or _is_given(difference, context):
         return False
     masks = context.comparison.actual.masks
     path = difference.path
-    if any((difference.key, path[:length]) in masks.subtrees for length in range(1, len(path) + 1)):
-        return True
+    for length in range(1, len(path) + 1):
+        if (difference.key, path[:length]) in masks.subtrees:
+            return length == len(path) or not _lacks(context.comparison.actual, difference.key, path[:length])
     common = masks.values.get((difference.key, path))
     if common is None or difference.is_outdated:
         return False
     if difference.expected is None or difference.actual is None:
-        # A random field must not be absent, except in metadata. An extra annotation in a template is allowed too:
-        # it may be the hash of a Secret, which an earlier change has left there.
-        return path[0] == "metadata" or (difference.expected is None and path[-2:-1] == ("annotations",))
+        # Only the value of a random field may vary, so it must not be absent. An extra one is allowed in metadata and
+        # in the annotations of a template: it may be the hash of a Secret, which an earlier change has left there.
+        return difference.expected is None and (path[0] == "metadata" or path[-2:-1] == ("annotations",))
     expected = _fixed_words(difference.expected, common, context.comparison.transcript.start_time)
     return expected == _fixed_words(difference.actual, common, context.comparison.transcript.start_time)
+
+
+def _lacks(state: State, key: ObjectKey, path: FieldPath) -> bool:
+    """Return whether no object with a key has a field at or below a path."""
+    return not any(other.is_within(path) for fields in state.fields(key) for other in fields)
 
 
 def _fixed_words(value: str, common: frozenset[str], now: float) -> tuple[frozenset[str], int]:
@@ -193,7 +199,8 @@ def _is_also_in_reference(difference: Difference, context: Context) -> bool:
     - Runs without any fault or edit differ among themselves in the same place, through a timer or a race. Amalthea
       copies a StatefulSet's ``currentRevision`` to its own status in only some runs.
 
-    The last case does not excuse a field that an edit or an upgrade should have changed.
+    The last case does not excuse a field that an edit or an upgrade should have changed, nor the absence of a field
+    that all those runs have.
     """
     comparison = context.comparison
     reference = comparison.reference
@@ -203,6 +210,9 @@ def _is_also_in_reference(difference: Difference, context: Context) -> bool:
         return True
     if difference.place not in reference.places:
         return False
+    is_absent = difference.rule is DifferenceRule.DIFFERENT and difference.actual is None
+    if is_absent and None not in reference.places[difference.place]:
+        return False
     is_undone = comparison.step.phase is Phase.UNDO
     if comparison.counterpart is None or (is_undone and difference.actual in reference.places[difference.place]):
         return True
@@ -211,6 +221,12 @@ def _is_also_in_reference(difference: Difference, context: Context) -> bool:
         return comparison.counterpart.value(difference.key, difference.path) == difference.expected
     # An edit is compared with a run that has waited equally long, so a timer explains no missing or extra object.
     return comparison.step.phase is not Phase.EDIT
+
+
+def _is_restart_time(difference: Difference, context: Context) -> bool:
+    """Return whether a pod template has the annotation of ``kubectl rollout restart``, which a fresh install lacks."""
+    is_extra = difference.rule is DifferenceRule.DIFFERENT and difference.expected is None
+    return is_extra and difference.path == keys.RESTART_TIME and not _is_given(difference, context)
 
 
 def _is_rejected_change(difference: Difference, context: Context) -> bool:
@@ -344,7 +360,8 @@ EXEMPTIONS: Final = (
         "random-value",
         _any(_is_timestamp, _is_random, _is_allocated_port),
         "You have set neither value, and they differ only in a recent time, in a Service's node port, or in parts that "
-        "also vary between runs with the same input. Copies of one value must still agree.",
+        "also vary between runs with the same input. Copies of one value must still agree, and a field that every "
+        "such run has must not be absent.",
         "Times, ports, passwords and hashes of them are different in each run.",
     ),
     Exemption(
@@ -383,6 +400,12 @@ EXEMPTIONS: Final = (
         _is_revision_history,
         "The ControllerRevisions differ, but there is at least one.",
         "Their purpose is to record earlier specs.",
+    ),
+    Exemption(
+        "restart-time",
+        _is_restart_time,
+        "A pod template has the annotation `kubectl.kubernetes.io/restartedAt`, which it lacks in a fresh install.",
+        "That is how a client restarts pods. To remove the annotation would restart them again.",
     ),
     Exemption(
         "kept-claim",

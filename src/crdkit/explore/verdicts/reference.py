@@ -65,7 +65,10 @@ class Reference:
         self.timeout_steps: set[int] = set()
         """The steps for which there is a `TimeoutReference`."""
         self.places: dict[object, set[str | None]] = {}
-        """The values at each place where runs without a fault or an edit differ, as when a timer sets a field."""
+        """The values at each place where runs without a fault or an edit differ, as when a timer sets a field.
+
+        None stands for a run that lacks the field.
+        """
         self._symptoms: set[object] = set()
         """The symptoms of the findings that the references have by themselves, and that do not go away."""
         self._passing_symptoms: dict[int, set[object]] = {}
@@ -177,7 +180,10 @@ class Reference:
 
     def _note_places(self, differences: Sequence[Difference]) -> None:
         for difference in differences:
-            self.places.setdefault(difference.place, set()).add(difference.actual)
+            values = self.places.setdefault(difference.place, set())
+            values.add(difference.actual)
+            if difference.expected is None:
+                values.add(None)
 
     def _note_symptoms(self, transcript: Transcript) -> None:
         """Note the findings that a reference run has by itself, as lasting or as possibly passing."""

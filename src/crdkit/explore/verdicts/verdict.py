@@ -146,6 +146,8 @@ class Verdict:
                 error = error_of(difference, comparison)
                 remaining.append(difference._replace(error=error, is_destructive=comparison.is_destructive(difference)))
         earlier = [observation.difference for observation in self.observations]
+        ignored = [difference for name, difference in self.exempted if name == IGNORED.name]
+        remaining = _without_extra_leftovers(remaining, [*remaining, *earlier, *ignored])
         # The expected value is part of the key: if a later step should have changed the field, that is a new failure.
         repeated = {(other.place, other.error, other.expected) for other in earlier}
         known = set()
@@ -156,6 +158,12 @@ class Verdict:
             known.add(identity)
             if is_new:
                 self.observations.append(Observation(self.transcript, comparison.step, difference))
+
+
+def _without_extra_leftovers(differences: Sequence[Difference], known: Iterable[Difference]) -> list[Difference]:
+    """Remove the differences which only say that an object is extra, if it is ``known`` to be a leftover."""
+    leftovers = {other.key for other in known if other.rule is DifferenceRule.LEFTOVER}
+    return [other for other in differences if other.rule is not DifferenceRule.EXTRA or other.key not in leftovers]
 
 
 def evaluate(transcript: Transcript, reference: Reference, policy: Policy, masks: Masks) -> Verdict:
