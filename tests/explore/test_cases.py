@@ -50,6 +50,7 @@ def test_recorded_transcripts(name: str) -> None:
         "upgrade-crd",
         "in-pod",
         "lamp-correct",
+        "lamp-replaces",
         "throws",
         "undead",
         "echoes",

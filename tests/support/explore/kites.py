@@ -337,7 +337,7 @@ CASES = {
     "lamp-correct": lamp(
         "",
         "edits drift neighbors names",
-        "edits: 1 differed, 2 passed; drift: 12 passed; neighbors: 2 passed; names: 4 differed, 1 passed",
+        "edits: 1 differed, 2 passed; drift: 13 passed; neighbors: 7 passed; names: 4 differed, 1 passed",
         "warning: With a guessed value for spec.keySecret, even a fresh install logs an error or creates nothing",
         "warning: If the name of a Lamp has 63 characters with hyphens, a dot or 2 more, ConfigMap default/desk-settings has no counterpart",
     ),
@@ -371,6 +371,19 @@ CASES = {
         "neighbors: 1 failed",
         "error: With a second custom resource, the pods of another custom resource are selected by Service default/desk-web and Deployment default/desk",
     ),
+    "lamp-takeover": lamp(
+        "takeover",
+        "neighbors:existing:ConfigMap neighbors:existing:Service",
+        "neighbors: 2 differed",
+        "warning: If the name of a child is taken, the operator overwrites or deletes the user's ConfigMap default/desk-settings and Service default/desk-web",
+    ),
+    "lamp-replaces": lamp(
+        "replaces",
+        "drift:add",
+        "drift: 1 differed",
+        "warning: After kubectl rollout restart, the operator removes the annotation from the pod template of Deployment default/desk",
+    ),
+    "lamp-copies": lamp("copies", "drift:add", "drift: 1 passed"),
     "lamp-names": lamp(
         "any-name",
         "names:Lamp/desk:dot",

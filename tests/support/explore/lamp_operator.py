@@ -54,13 +54,14 @@ def role_name(lamp):
 def children(lamp, key):
     """Return the name and the content of each object for a Lamp."""
     name = lamp["metadata"]["name"]
+    copied = lamp["metadata"].get("annotations", {}) if "copies" in BUGS else {}
     labels = {"app": "lamp-pod"} if "selector" in BUGS else {"lamp": name}
     settings = {"color": lamp["spec"]["color"]}
     config_name = "settings" if "shared-config" in BUGS else f"{name}-settings"
     checksum = "none" if "stale" in BUGS else hashlib.sha256(json.dumps([settings, key]).encode()).hexdigest()
     sources = [{"configMapRef": {"name": config_name}}, {"secretRef": {"name": f"{name}-key"}}]
     template = {
-        "metadata": {"labels": labels, "annotations": {"checksum": checksum}},
+        "metadata": {"labels": labels, "annotations": copied | {"checksum": checksum}},
         "spec": {"containers": [{"name": "main", "image": "lamp:1", "envFrom": sources}]},
     }
     rule = {"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}
@@ -74,20 +75,26 @@ def children(lamp, key):
 
 
 def write(lamp, resource, name, content):
-    """Make an object as it should be."""
+    """Make an object as it should be. Return why that is not allowed, or None."""
     metadata = lamp["metadata"]
     namespace = "" if resource == "clusterroles" else metadata["namespace"]
     current = get(resource, namespace, name)
+    if current and OWNER not in current["metadata"].get("labels", {}) and "takeover" not in BUGS:
+        return f"{name} belongs to someone else"
     api_version, kind = KINDS[resource]
     obj = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "labels": {OWNER: "lamp"}}, **content}
     if namespace:
         owner = {"apiVersion": "example.com/v1", "kind": "Lamp", "name": metadata["name"], "uid": metadata["uid"]}
         obj["metadata"]["ownerReferences"] = [owner]
     if current and "shared-config" in BUGS and resource == "configmaps":
-        return
+        return None
     if current and "no-repair" in BUGS and WRITTEN.get((resource, namespace, name)) == obj:
-        return
-    apply(resource, namespace, obj, current)
+        return None
+    if "replaces" in BUGS and "restartedAt" in json.dumps((current or {}).get("spec")):
+        send("PUT", resource, namespace, f"/{name}", obj)
+    else:
+        apply(resource, namespace, obj, current)
+    return None
 
 
 def apply(resource, namespace, obj, current):
@@ -139,7 +146,8 @@ def reconcile(lamp):
         return "the Secret with the key does not exist"
     patch(lamp, {"metadata": {"finalizers": [FINALIZER]}})
     for resource, (name, content) in children(lamp, key).items():
-        write(lamp, resource, name, content)
+        if problem := write(lamp, resource, name, content):
+            return problem
     return None
 
 

@@ -21,6 +21,7 @@ from crdkit.explore.transcripts.histories import (
     ManualChange,
     NamespaceDeletion,
     PlannedHistory,
+    RolloutRestart,
 )
 from crdkit.explore.transcripts.keys import key_of
 from crdkit.explore.transcripts.secrets import BINARY
@@ -47,7 +48,7 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
     changes: list[PlannedHistory] = []
     for key in named:
         random = {str(path[1]) for other, path in reference.masks.values if other == key and path[0] == "data"}
-        if change := _changed_field(reference.states[step].first(key), random):
+        if change := changed_field(reference.states[step].first(key), random):
             changes.append(ManualChange(step, key, *change))
         if change := _changed_setting(reference.states[step].first(key)):
             changes.append(ManualChange(step, key, *change))
@@ -56,6 +57,8 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
     if samples.can_be_repeated:
         planned += _before_the_samples(samples)
     planned += _foreground_deletion(custom, reference, step)
+    if workloads := frozenset(key for key in named if keys.has_rollouts(reference.states[step].first(key))):
+        planned.append(RolloutRestart(step, workloads, custom & reference.states[step].keys))
     return [*planned, *interleaved([changes, deletions])]
 
 
@@ -98,7 +101,7 @@ def _changed_setting(obj: JsonObject) -> tuple[FieldPath, JsonObject] | None:
     return None
 
 
-def _changed_field(obj: JsonObject, skipped: set[str]) -> tuple[FieldPath, JsonObject] | None:
+def changed_field(obj: JsonObject, skipped: set[str]) -> tuple[FieldPath, JsonObject] | None:
     """Return a field that a person might change in an object, and a copy of the object with that change.
 
     Return None if there is no such field. ``skipped`` has the keys of ``data`` to leave alone.

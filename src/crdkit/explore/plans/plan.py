@@ -34,6 +34,7 @@ def plan(setup: Setup, reference: Reference, exploration: Exploration) -> int:
             exploration.unedited = edit_plan.unedited
     planned += drift.plan(samples, reference)
     planned += names.neighbors(samples, reference)
+    planned += names.existing_objects(samples, reference)
     planned += names.renamings(samples)
     planned += faults.plan(reference)
     for selector in only:

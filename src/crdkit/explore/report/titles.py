@@ -22,6 +22,8 @@ _FAULTS: Final = {
 _OCCASIONS: Final[dict[type, str]] = {
     histories.Deletion: "After someone deletes or changes a child",
     histories.ManualChange: "After someone deletes or changes a child",
+    histories.RolloutRestart: "After kubectl rollout restart",
+    histories.ExistingObject: "If the name of a child is taken",
     histories.NamespaceDeletion: "When the namespace is deleted",
     histories.ForegroundDeletion: "In a deletion with --cascade=foreground",
     histories.LateDependency: "If a dependency is created after the custom resource",

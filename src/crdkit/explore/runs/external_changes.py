@@ -8,19 +8,22 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import Final
 
+from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
 from crdkit.explore.transcripts import histories
 from crdkit.explore.transcripts.fields import json_patch
-from crdkit.explore.transcripts.keys import describe, key_of
+from crdkit.explore.transcripts.keys import RESTART_TIME, describe, key_of
 from crdkit.explore.transcripts.secrets import to_manifest
 from crdkit.explore.transcripts.transcript import Phase
 from crdkit.testing import Rejected
 
 _FINALIZER: Final = "example.com/hold"
 """The finalizer with which crdkit holds a child, so that a foreground deletion lasts `_HOLD_SECONDS`."""
+_TOUCHED: Final = "example.com/touched"
+"""The annotation with which crdkit makes the operator reconcile a sample."""
 _HOLD_SECONDS: Final = 4.0
 """How long a foreground deletion lasts. On a real cluster, pods take at least as long to stop."""
 
@@ -30,6 +33,10 @@ def perform(attempt: SoleAttempt, history: histories.ExternalChange) -> None:
     match history:
         case histories.ManualChange():
             _change_by_hand(attempt, history)
+        case histories.RolloutRestart():
+            _restart_workloads(attempt, history)
+        case histories.ExistingObject():
+            _take_name(attempt, history)
         case histories.NamespaceDeletion():
             _delete_namespace(attempt, history)
         case histories.ForegroundDeletion():
@@ -84,6 +91,25 @@ def _change_by_hand(attempt: SoleAttempt, history: histories.ManualChange) -> No
     with _step(attempt, "the change", Phase.EXTERNAL_CHANGE, history.step) as run:
         stored = next(obj for obj in run.journal.objects.values() if key_of(obj) == history.key)
         _patch(run, history.key, json_patch(stored, to_manifest(history.changed), history.path))
+
+
+def _restart_workloads(attempt: SoleAttempt, history: histories.RolloutRestart) -> None:
+    attempt.follow(history.step)
+    with _step(attempt, "the restart", Phase.EXTERNAL_CHANGE, history.step) as run:
+        template = {"metadata": {"annotations": {RESTART_TIME[-1]: time.now()}}}
+        for key in sorted(history.workloads):
+            _patch(run, key, {"spec": {"template": template}})
+        for key in sorted(history.samples):
+            _patch(run, key, {"metadata": {"annotations": {_TOUCHED: "yes"}}})
+
+
+def _take_name(attempt: SoleAttempt, history: histories.ExistingObject) -> None:
+    attempt.follow(0)
+    with _step(attempt, "creating the user's object", Phase.PREPARATION, 0) as run:
+        run.installer.apply([to_manifest(history.changed)])
+    samples = _samples(attempt, history.step)
+    _apply(attempt, "creating the samples", samples, Phase.EXTERNAL_CHANGE)
+    _delete_custom_resources(attempt, "deleting the samples", samples)
 
 
 def _delete_namespace(attempt: SoleAttempt, history: histories.NamespaceDeletion) -> None:

@@ -37,6 +37,11 @@ class _History:
     """The properties that all histories have."""
 
     @property
+    def can_show_errors(self) -> bool:
+        """Whether the history is usual enough that an error in it fails the command. Otherwise all is a warning."""
+        return True
+
+    @property
     def check(self) -> str:
         """The check, such as ``edits``, with which the ID begins."""
         return cast("History", self).id.partition(":")[0]
@@ -154,6 +159,25 @@ class ManualChange(_History):
 
 
 @record
+class RolloutRestart(_History):
+    """Another client restarts the operator's ``workloads`` after a step, as ``kubectl rollout restart`` does."""
+
+    id: ClassVar[str] = "drift:add:annotation"
+    step: int
+    workloads: frozenset[ObjectKey]
+    samples: frozenset[ObjectKey]
+    """They are then annotated, so that an operator which does not watch its workloads looks at them too."""
+
+    @property
+    @override
+    def can_show_errors(self) -> bool:
+        return False
+
+    def __str__(self) -> str:
+        return "Someone restarts the operator's workloads as kubectl rollout restart does, and annotates the samples."
+
+
+@record
 class NamespaceDeletion(_History):
     """The deletion of a ``namespace`` in which the ``manifests`` of each step up to ``step`` have been applied."""
 
@@ -228,6 +252,34 @@ class Neighbor(_History):
 
 
 @record
+class ExistingObject(_History):
+    """The user already has an object with the name of one that the operator creates in the steps up to ``step``."""
+
+    step: int
+    key: ObjectKey
+    path: FieldPath
+    """The field in which the user's object differs from the operator's, and which shows whether it is overwritten."""
+    changed: JsonObject = field(compare=False)
+    """The user's object, as a snapshot has it."""
+
+    @property
+    def id(self) -> str:
+        """Such as ``neighbors:existing:ConfigMap:default/web``."""
+        return f"neighbors:existing:{_name_in_id(self.key)}"
+
+    @property
+    @override
+    def can_show_errors(self) -> bool:
+        return False
+
+    def __str__(self) -> str:
+        return (
+            f"The user already has {describe(self.key)}, with another {format_path(self.path)} and without the "
+            "operator's metadata. The samples are created and deleted."
+        )
+
+
+@record
 class Renaming(_History):
     """The steps up to ``step``, with another valid ``name`` for one ``sample``."""
 
@@ -251,6 +303,11 @@ class Renaming(_History):
     def is_plain(self) -> bool:
         """Whether the new name is an ordinary one. A failure with it is not due to the form of the name."""
         return not self.description
+
+    @property
+    @override
+    def can_show_errors(self) -> bool:
+        return self.is_plain
 
     def __str__(self) -> str:
         sample = f"{self.sample.group_kind.kind} {self.sample.name}"
@@ -326,7 +383,11 @@ def _name_in_id(key: ObjectKey) -> str:
     return f"{kind_name(key)}:{place_of(key)}"
 
 
-ExternalChange = ManualChange | NamespaceDeletion | ForegroundDeletion | LateDependency | Neighbor | Renaming
+Obstruction = ExistingObject | Renaming
+"""The histories that may block the operator for good, so that it is right to keep trying."""
+ExternalChange = (
+    ManualChange | RolloutRestart | NamespaceDeletion | ForegroundDeletion | LateDependency | Neighbor | Obstruction
+)
 """The histories that change the names or surroundings of the samples. Each has its own rule for what must hold."""
 PassingChange = ManualChange | LateDependency
 """The external changes that must end with the objects of the reference."""

@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.transcripts import keys
-from crdkit.explore.transcripts.histories import Deletion, Edit, PassingChange, RenamedSamples, Renaming
+from crdkit.explore.transcripts.histories import Deletion, Edit, Obstruction, PassingChange, RenamedSamples
 from crdkit.explore.transcripts.requests import REPEATS
 from crdkit.explore.transcripts.transcript import Phase
 from crdkit.explore.verdicts import activity, differences, invariants
@@ -87,7 +87,9 @@ class Comparison:
         found += activity.terminating_objects(self.actual)
         if step.phase is not Phase.SCENARIO:
             found += self._violations()
-        found += activity.endless_writes(step, self.actual, is_obstructed=isinstance(self.transcript.history, Renaming))
+        found += activity.endless_writes(
+            step, self.actual, is_obstructed=isinstance(self.transcript.history, Obstruction)
+        )
         if step.phase is Phase.EDIT:
             found += self._errors_of_fresh_create()
         found += self._stack_traces()

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from crdkit.explore.transcripts import keys
-from crdkit.explore.transcripts.histories import InjectedFault, Neighbor, Renaming
+from crdkit.explore.transcripts.histories import InjectedFault, Neighbor
 from crdkit.explore.transcripts.transcript import Phase, StepTranscript, requests_in
 from crdkit.explore.verdicts import activity, invariants
 from crdkit.explore.verdicts.comparison import Comparison
@@ -24,10 +24,10 @@ def error_of(difference: Difference, comparison: Comparison) -> Error | None:
     """Return the error that one difference of a step shows, or None if the difference is a warning.
 
     A deletion that never ends is only a warning after an injected fault, since that may be what holds it up. So is all
-    that follows an unusual name, which few users would choose.
+    that follows something unusual, such as a name with a dot.
     """
     history = comparison.transcript.history
-    if isinstance(history, Renaming) and not history.is_plain:
+    if not history.can_show_errors:
         return None
     if difference.rule.error:
         return difference.rule.error

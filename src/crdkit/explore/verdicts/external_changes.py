@@ -23,7 +23,7 @@ from crdkit.explore.verdicts.invariants import mentions
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.rules import DifferenceRule
 from crdkit.explore.verdicts.state import TranscriptStates, words
-from crdkit.simulation.objects import name_of, namespace_of, uid_of
+from crdkit.simulation.objects import is_deleted, name_of, namespace_of, uid_of
 
 
 class ExternalChangeComparison(Comparison):
@@ -40,6 +40,10 @@ class ExternalChangeComparison(Comparison):
                 yield from self.losses_in(self.object_differences())
             case histories.ManualChange():
                 yield from self.object_differences()
+            case histories.RolloutRestart():
+                yield from self._undone_restarts(history)
+            case histories.ExistingObject():
+                yield from self._takeover(history)
             case histories.ForegroundDeletion():
                 yield from self._recreated_children()
             case histories.LateDependency():
@@ -51,9 +55,24 @@ class ExternalChangeComparison(Comparison):
             case histories.Renaming() if self.position <= history.step:
                 yield from self._lacking_objects()
 
-    def _keeps_change(self, history: histories.ManualChange) -> bool:
+    def _keeps_change(self, history: histories.ManualChange | histories.ExistingObject) -> bool:
         """Return whether the object still has the value that crdkit has put into the history's field."""
         return bool(paths.get(self.actual.first(history.key), history.path) == paths.get(history.changed, history.path))
+
+    def _undone_restarts(self, history: histories.RolloutRestart) -> Iterator[Difference]:
+        """Yield the workloads that have lost the annotation of the restart. The operator may give it another value."""
+        for key in sorted(history.workloads & self.actual.keys):
+            if self.actual.value(key, keys.RESTART_TIME) is None:
+                detail = f"has lost {keys.RESTART_TIME[-1]}, which undoes the restart"
+                yield Difference(DifferenceRule.RESTART_UNDONE, key, detail)
+
+    def _takeover(self, history: histories.ExistingObject) -> Iterator[Difference]:
+        """Yield a difference if the user's object is gone or has lost its own value. The operator may add to it."""
+        original, obj = self.states.steps[1].first(history.key), self.actual.first(history.key)
+        if not obj or uid_of(obj) != uid_of(original) or is_deleted(obj):
+            yield Difference(DifferenceRule.TAKEN_OVER, history.key, "is deleted")
+        elif not self._keeps_change(history):
+            yield Difference(DifferenceRule.TAKEN_OVER, history.key, f"has lost the user's {format_path(history.path)}")
 
     def _recreated_children(self) -> Iterator[Difference]:
         """Yield the children that the operator has created again and again while their owner was being deleted."""

@@ -98,6 +98,16 @@ class DifferenceRule(enum.Enum):
         _CONVENTION | Trait.IRREVERSIBLE,
     )
     NOT_REPAIRED = "not-repaired", "the operator does not repair {subjects}", _CONVENTION
+    TAKEN_OVER = (
+        "taken-over",
+        "the operator overwrites or deletes the user's {subjects}",
+        _CONVENTION | Trait.IRREVERSIBLE,
+    )
+    RESTART_UNDONE = (
+        "restart-undone",
+        "the operator removes the annotation from the pod template of {subjects}",
+        _CONVENTION | Trait.IRREVERSIBLE,
+    )
     RECREATED = "recreated", "{subject} is deleted and created again", _DESTROYED
     TERMINATING = "terminating", "the deletion of {subjects} does not end", Trait.OF_ONE_RUN
     MISSING = "missing", "{subject} does not exist, unlike in a fresh install", Trait.OF_OBJECTS | Trait.NO_CREATE
