@@ -24,7 +24,7 @@ export GOTOOLCHAIN ?= auto
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/explore tests/soak tests/test_benchmarks.py
 
-.PHONY: help run test test-quick test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables record control-plane bench bench-parts lock clean
+.PHONY: help run test test-quick test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables record control-plane bench lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -114,11 +114,13 @@ record: $(STAMP) tools ## Record the real control plane of KUBE, and print what 
 control-plane: $(STAMP) tools ## Run the real control plane of KUBE, such as KUBE=1.36.3, after building it if necessary
 	$(BIN)/python -m scripts.control_plane $(KUBE)
 
-bench: $(STAMP) tools ## Run the operator workload beside the real server of KUBE; pass options as BENCH="--chart FILE"
-	$(BIN)/python -m benchmarks.compare --release $(KUBE) $(BENCH)
+# conda-forge has the programs of this release, so only its etcd is built.
+bench: KUBE = 1.34.3
+bench: $(STAMP) tools $(TOOLS)/bin/kubeconform ## Time every feature beside kubeconform and the real server of KUBE; pass options as BENCH="lists --runs 3"
+	$(BIN)/python -m benchmarks $(if $(KUBE),--release $(KUBE)) $(BENCH)
 
-bench-parts: $(STAMP) ## Time start-up, the test server, the simulation, --exec and the offline tools
-	$(BIN)/python -m benchmarks
+$(TOOLS)/bin/kubeconform: | tools
+	GOBIN='$(TOOLS)/bin' go install github.com/yannh/kubeconform/cmd/kubeconform@v0.7.0
 
 .PHONY: tools lint-workflows dist smoke test-wine check-macos
 

@@ -1,1 +1,1 @@
-"""Performance benchmarks. Run them with ``python -m benchmarks``."""
+"""The benchmark of every feature. Run it with ``python -m benchmarks``."""

@@ -1,73 +1,97 @@
-"""Run the benchmarks and print each result next to its goal."""
+"""Measure the CPU time of crdkit's features beside their peers, and print a table with the worst ratio first."""
 
 import argparse
-import json
-from collections.abc import Callable, Iterator
-from dataclasses import asdict
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final
 
-from benchmarks import conversion, exploration, gateway, programs, releases, simulation, startup, summary, tools
-from benchmarks.results import Row, Skipped
+from benchmarks import chart, installation, peers, report, results
+from benchmarks.bench import Bench
+from benchmarks.groups import (
+    admission,
+    cleanup,
+    crds,
+    custom,
+    fixture,
+    lists,
+    migration,
+    operator,
+    programs,
+    proxy,
+    rbac,
+    simulation,
+    starts,
+    storage,
+    tools,
+    validate,
+    writes,
+)
+from benchmarks.results import Measurement
+from scripts.control_plane import modules
 
-BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
-    "startup": startup.measure,
-    "gateway": gateway.measure,
-    "conversion": conversion.measure,
-    "validate": tools.measure_validate,
-    "crds": tools.measure_crd_library,
-    "releases": releases.measure,
-    "testing": tools.measure_test_server,
-    "reset": tools.measure_reset,
-    "summary": summary.measure,
-    "simulation": simulation.measure,
-    "exec": programs.measure,
-    "explore": exploration.measure,
+_MODULES: Final = (
+    *(operator, lists, custom, crds, writes, admission, rbac, cleanup, proxy),
+    *(migration, simulation, storage, starts, validate, tools, fixture, programs),
+)
+GROUPS: Final[dict[str, Callable[[Bench], None]]] = {
+    module.__name__.rpartition(".")[2]: module.measure for module in _MODULES
 }
 
 
-def main() -> None:
-    """Run the benchmarks selected on the command line."""
-    options = _parse_arguments()
-    rows = []
-    for name in options.only:
-        rows += _run(name, options.seconds)
-    if options.json:
-        options.json.write_text(json.dumps([asdict(row) for row in rows], indent=1))
+def main(arguments: Sequence[str] | None = None) -> None:
+    """Run the groups that the command line selects."""
+    options = _parse(arguments)
+    baseline = results.rows(results.load(options.baseline)) if options.baseline else []
+    found = peers.Peers() if options.no_peers else peers.find(options.release, options.etcd, options.kubeconform)
+    measurements: list[Measurement] = []
+    with tempfile.TemporaryDirectory(prefix="crdkit-bench-") as directory:
+        programs_directory = installation.create(Path(directory, "venv"), options.crdkit)
+        for seed in range(options.seed, options.seed + options.runs):
+            for group in options.groups or GROUPS:
+                measurements += run_group(group, seed, options.scale, programs_directory, found)
+                if options.json:  # After each group, so that a later failure loses nothing.
+                    results.save(measurements, options.json)
+    rows = results.rows(measurements)
+    print(*report.table(rows, baseline), sep="\n")
+    print(f"\nMedians of {options.runs} run(s) from seed {options.seed}. Peers: {found.describe()}.")
+    if options.chart:
+        options.chart.write_text(chart.draw(chart.advantages(rows), found.server_label))
 
 
-def _run(name: str, seconds: float) -> list[Row]:
-    """Run one benchmark, printing each row as it is measured, and return the rows."""
-    rows: list[Row] = []
-    try:
-        for row in BENCHMARKS[name](seconds):
-            if not rows:
-                print(f"\n{name:42}{'result':>14} {'':9}{'goal':>9}")
-            print(_format_row(row), flush=True)
-            rows.append(row)
-    except Skipped as reason:
-        print(f"\n{name:42}skipped: {reason}", flush=True)
-    return rows
+def run_group(group: str, seed: int, scale: float, programs_directory: Path, found: peers.Peers) -> list[Measurement]:
+    """Run a group once in a new directory, and report its duration on standard error."""
+    start = time.monotonic()
+    with tempfile.TemporaryDirectory(prefix="crdkit-bench-") as directory:
+        bench = Bench(group, seed, scale, Path(directory), programs_directory, found)
+        GROUPS[group](bench)
+    print(f"{group}, seed {seed}: {time.monotonic() - start:.0f} s", file=sys.stderr)
+    return bench.measurements
 
 
-def _parse_arguments() -> argparse.Namespace:
+def _parse(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m benchmarks", description=__doc__)
-    parser.add_argument("only", nargs="*", default=list(BENCHMARKS), help=f"benchmarks to run: {', '.join(BENCHMARKS)}")
-    parser.add_argument("--seconds", type=float, default=3.0, help="how long to measure each row (default: 3)")
-    parser.add_argument("--json", type=Path, help="also write the results to this file")
-    options = parser.parse_args()
-    if unknown := set(options.only) - BENCHMARKS.keys():
-        parser.error(f"no such benchmark: {', '.join(sorted(unknown))}")
+    add = parser.add_argument
+    add("groups", nargs="*", choices=GROUPS, metavar="GROUP", help=f"run only these: {', '.join(GROUPS)}")
+    add("--seed", type=int, default=1, help="the seed of the first run's inputs (default: 1)")
+    add("--runs", type=int, default=1, help="print the medians of this many runs, each with the next seed")
+    add("--scale", type=float, default=1.0, help="multiply the sizes of the inputs; targets apply only to 1")
+    add("--crdkit", type=Path, help="measure the code of the installation that has this program")
+    add("--release", type=modules.resolve, help="the real server's release (default: kube-apiserver on the PATH)")
+    add("--etcd", type=Path, help="the real server's etcd (default: that of the release, or on the PATH)")
+    add("--kubeconform", type=Path, help="the peer of validate (default: on the PATH)")
+    add("--no-peers", action="store_true", help="run neither the real server nor kubeconform")
+    add("--json", type=Path, help="also write the measurements to this file")
+    add("--baseline", type=Path, help="compare with the measurements that --json wrote to this file")
+    add("--chart", type=Path, help="draw the ratios of the group operator in this SVG file")
+    options = parser.parse_args(arguments)
+    if options.runs < 1 or options.scale <= 0:
+        parser.error("--runs and --scale must be positive")
+    if options.chart and (options.no_peers or "operator" not in (options.groups or GROUPS)):
+        parser.error("--chart needs the group operator and the real server")
     return options
-
-
-def _format_row(row: Row) -> str:
-    value, goal = map(_format_number, (row.value, row.goal))
-    return f"{row.name:42}{value:>14} {row.unit:9}{goal:>9}"
-
-
-def _format_number(value: float | None) -> str:
-    return "" if value is None else f"{value:,.0f}" if value >= 1000 else f"{value:.3g}"
 
 
 if __name__ == "__main__":

@@ -1,38 +1,85 @@
-"""Benchmark results, and a timer for short functions."""
+"""Single measurements, and the rows of medians that are made from them."""
 
-import time
-from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Final
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from statistics import median
+from typing import Final, NamedTuple
 
-_MIN_ROUNDS: Final = 3
+CPU: Final = "CPU ms"
+WALL: Final = "wall ms"
+MEMORY: Final = "MiB"
 
 
-class Skipped(Exception):
-    """A prerequisite of the benchmark is missing. The message names it."""
+class Measurement(NamedTuple):
+    """One figure of crdkit or of its peer. ``size`` is the N in ``name``, or 0 for an operation without an input."""
 
-
-@dataclass(frozen=True, slots=True)
-class Row:
-    """One result, and the value that it should not exceed."""
-
+    group: str
     name: str
-    value: float
     unit: str
-    goal: float | None = None
+    size: int
+    seed: int
+    is_peer: bool
+    value: float
 
 
-def microseconds(action: Callable[[], object], seconds: float) -> float:
-    """Return the duration of one call, as the median over rounds of about 10 ms to reduce noise."""
-    action()
-    start = time.perf_counter()
-    action()
-    calls = max(1, int(0.01 / max(time.perf_counter() - start, 1e-7)))
-    samples: list[float] = []
-    end = time.perf_counter() + seconds
-    while len(samples) < _MIN_ROUNDS or time.perf_counter() < end:
-        start = time.perf_counter()
-        for _ in range(calls):
-            action()
-        samples.append((time.perf_counter() - start) / calls)
-    return sorted(samples)[len(samples) // 2] * 1e6
+class Figures(NamedTuple):
+    """The medians for one size. ``ratio`` is the median of each run's ratio, since noise affects both sides alike."""
+
+    size: int
+    ours: float
+    peer: float | None
+    ratio: float | None
+
+
+class Row(NamedTuple):
+    """An operation with its figures for the small and the large input. One without an input has only ``large``."""
+
+    group: str
+    name: str
+    unit: str
+    small: Figures | None
+    large: Figures
+
+    @property
+    def growth(self) -> float | None:
+        """How many times the small input's cost the large one has."""
+        return self.large.ours / self.small.ours if self.small and self.small.ours else None
+
+
+def rows(measurements: Iterable[Measurement]) -> list[Row]:
+    """Return a row for each operation, in the order in which they were measured."""
+    result = []
+    for (group, name, unit), of_row in _grouped(measurements, "group", "name", "unit").items():
+        *small, large = sorted(map(_figures, _grouped(of_row, "size").values()))
+        result.append(Row(group, name, unit, small[0] if small else None, large))
+    return result
+
+
+def save(measurements: Iterable[Measurement], path: Path) -> None:
+    """Write measurements as JSON."""
+    path.write_text(json.dumps([measurement._asdict() for measurement in measurements], indent=1))
+
+
+def load(path: Path) -> list[Measurement]:
+    """Read what `save` has written."""
+    return [Measurement(**fields) for fields in json.loads(path.read_text())]
+
+
+def _grouped(measurements: Iterable[Measurement], *fields: str) -> Mapping[tuple[str, ...], list[Measurement]]:
+    groups: dict[tuple[str, ...], list[Measurement]] = {}
+    for measurement in measurements:
+        groups.setdefault(tuple(getattr(measurement, field) for field in fields), []).append(measurement)
+    return groups
+
+
+def _figures(measurements: Sequence[Measurement]) -> Figures:
+    ours = {each.seed: each.value for each in measurements if not each.is_peer}
+    peer = {each.seed: each.value for each in measurements if each.is_peer}
+    ratios = [ours[seed] / value for seed, value in peer.items() if value]
+    return Figures(
+        measurements[0].size,
+        median(ours.values()),
+        median(peer.values()) if peer else None,
+        median(ratios) if ratios else None,
+    )

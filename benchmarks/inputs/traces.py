@@ -1,41 +1,26 @@
-"""The CPU time for reading and summarizing a trace of 50 MB, for the kinds of line that large traces consist of."""
+"""Traces with the kinds of line that large ones consist of: reads, rejections and updates."""
 
 import json
-import time
-from collections.abc import Callable, Iterator
-from itertools import count
+from collections.abc import Iterator
+from random import Random
 from typing import Any, Final
 
-from benchmarks.results import Row
-from crdkit.testing.traces import reading, summary
+from crdkit.apiserver.trace.lines import HEADER
 
-_BYTES: Final = 50_000_000
-_GOAL_SECONDS: Final = 3.0
 _OBJECTS: Final = 200
 _START: Final = 1_800_000_000
 _CLIENT: Final = {"origin": "network", "user": "system:serviceaccount:system:operator"}
 _Lines = Iterator[dict[str, Any]]
 
 
-def measure(_seconds: float) -> Iterator[Row]:
-    """Yield a row for a trace of reads, one of rejections and one of updates."""
-    for name, lines_for in (("reads", _read), ("rejections", _rejection), ("updates", _update)):
-        lines = _trace(lines_for)
-        start = time.process_time()
-        summary.render(summary.summarize(reading.parse(lines)))
-        yield Row(f"50 MB of {name}", time.process_time() - start, "CPU s", _GOAL_SECONDS)
-
-
-def _trace(lines_for: Callable[[int], _Lines]) -> list[bytes]:
-    lines = [b'{"type":"section","time":%d}\n' % _START]
-    size = 0
-    for number in count():
-        for fields in lines_for(number):
-            lines.append(json.dumps(fields | {"time": _START + number / 1000}, separators=(",", ":")).encode() + b"\n")
-            size += len(lines[-1])
-        if size >= _BYTES:
-            break
-    return [*lines, b'{"type":"end"}\n']
+def trace(random: Random, requests: int) -> str:
+    """Return the text of a trace file."""
+    lines: list[dict[str, Any]] = [{"type": "section", "time": _START}]
+    for number, lines_for in enumerate(random.choices((_read, _rejection, _update), (6, 1, 3), k=requests)):
+        lines += (fields | {"time": _START + number / 1000} for fields in lines_for(number))
+    return HEADER.decode() + "".join(
+        json.dumps(line, separators=(",", ":")) + "\n" for line in [*lines, {"type": "end"}]
+    )
 
 
 def _target(number: int) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""The CRD and custom resource used by the benchmarks, similar in size and features to typical public ones.
+"""The CRD and custom resource that the generated ones start from, similar in size and features to typical public ones.
 
 The schema has nested objects, map and set lists, defaults, patterns, formats, enums and transition rules.
 """
@@ -10,8 +10,6 @@ from typing import Any, Final
 
 GROUP: Final = "bench.crdkit.dev"
 NAME: Final = f"parcels.{GROUP}"
-CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-PARCELS: Final = f"/apis/{GROUP}/v1/namespaces/default/parcels"
 
 Schema = dict[str, Any]
 
@@ -196,13 +194,12 @@ _PARCEL: Final[Schema] = {
         "handling": {"temperature": "cold", "side": "up"},
         "size": {"limits": {"weight": "500g", "volume": "256l"}, "actual": {"weight": 1, "volume": "128l"}},
         "extra": {"any": {"thing": [1, 2, {"goes": True}]}, "level": 5},
-        "unknown": "pruned",
     },
 }
 
 
 def parcel(name: str = "a-parcel") -> Schema:
-    """Return a new Parcel that includes one unknown field to prune."""
+    """Return a new Parcel."""
     obj = copy.deepcopy(_PARCEL)
     obj["metadata"]["name"] = name
     return obj

@@ -1,0 +1,1 @@
+"""Makes CRDs, objects and other inputs from a seed."""

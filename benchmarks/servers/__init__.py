@@ -1,0 +1,1 @@
+"""Starts crdkit, the real server and their helpers, and measures them."""

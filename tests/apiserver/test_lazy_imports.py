@@ -1,0 +1,15 @@
+"""The server imports its heavy libraries only on first use, which keeps its start short."""
+
+import subprocess
+import sys
+
+import pytest
+
+LAZY_MODULES = {"crdkit.cel.environment", "h11", "lightkube", "prometheus_client", "ruamel.yaml", "grpc"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("module", ["crdkit", "crdkit.apiserver.process"])
+def test_import_loads_no_heavy_library(module):
+    loaded = subprocess.check_output([sys.executable, "-c", f"import sys, {module}; print(*sys.modules)"], text=True)
+    assert LAZY_MODULES.isdisjoint(loaded.split())
