@@ -41,6 +41,7 @@ async def _workload(run: Runner) -> None:
         await run.restart()  # The pods have been read in protobuf.
         await _watch(run, _FEW, query, PROTOBUF)
         for size in sizes:
+            await run.measure("list N pods in JSON, first after a restart", size, [_list(size, "", JSON)])
             for form, accept in (("protobuf, first", PROTOBUF), ("protobuf, again", PROTOBUF), ("JSON", JSON)):
                 async with run.timed(f"{name} in {form}", size):
                     await _watch(run, size, query, accept)

@@ -22,7 +22,7 @@ from crdkit.apiserver.registry.encoding.codec import Codec
 from crdkit.apiserver.registry.encoding.patch_types import (
     CUSTOM_PATCH_TYPES,
 )
-from crdkit.apiserver.registry.encoding.selectable import ValueCache, Values, decode_labels
+from crdkit.apiserver.registry.encoding.selectable import ValueCache, Values, as_read, decode_labels
 from crdkit.apiserver.registry.encoding.serialization import (
     Encoded,
     Serialization,
@@ -267,11 +267,13 @@ class Resource(ABC):
             return fields
         return self.fields.add(entry, self._field_values(await self.read(entry)))
 
-    def remember_fields(self, entry: Entry, obj: JsonObject) -> None:
-        """Cache the selectable fields of an object that has just been stored, and that reads back as ``obj``.
+    def remember_selectable(self, entry: Entry, obj: JsonObject) -> None:
+        """Cache the labels and selectable fields of an object that has just been stored, and reads back as ``obj``.
 
-        That takes a fraction of the time that the first list with a field selector would need to decode the object.
+        That takes a fraction of the time that the first list with a selector would need to decode the object.
         """
+        if labels := obj["metadata"].get("labels"):
+            self.labels.add(entry, as_read(labels))
         if self._selectable_fields:
             self.fields.add(entry, self._field_values(obj))
 

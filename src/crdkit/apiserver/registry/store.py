@@ -100,7 +100,7 @@ class Store:
         self._claim(resource.info, key, revision)
         entry = Entry(key, encoded.data, revision)
         if canonical and encoded.source is not None:
-            resource.remember_fields(entry, encoded.source)
+            resource.remember_selectable(entry, encoded.source)
         return entry
 
     async def remove(self, resource: Resource, entry: Entry, obj: JsonObject) -> Revision:

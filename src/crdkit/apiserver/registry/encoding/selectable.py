@@ -73,5 +73,9 @@ def decode_labels(stored: bytes) -> Values:
     if b'"labels"' not in stored:
         return {}
     labels = metadata_before_managed_fields(stored).get("labels") or json.decode(stored)["metadata"].get("labels")
-    # An apply can store a null, which is read as an empty string.
-    return {key: value or "" for key, value in (labels or {}).items()}
+    return as_read(labels or {})
+
+
+def as_read(labels: Mapping[str, str | None]) -> Values:
+    """Return a copy of stored labels as clients read them. An apply can store a null, which is an empty string."""
+    return {key: value or "" for key, value in labels.items()}
