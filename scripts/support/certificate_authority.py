@@ -1,4 +1,8 @@
-"""A certificate authority for the servers of webhooks."""
+"""A certificate authority for the servers of webhooks.
+
+trustme cannot make the certificates that the tests of Go's error messages need: a CA with a common name, and a
+certificate without the extension for alternative names.
+"""
 
 import base64
 import ipaddress

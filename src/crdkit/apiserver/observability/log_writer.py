@@ -1,4 +1,9 @@
-"""Writes log lines in a background thread, so that requests never wait for a disk or a pipe."""
+"""Writes log lines in a background thread, so that requests never wait for a disk or a pipe.
+
+`logging.handlers` takes 10 ms to import, and lacks the guarantees that matter here. Its `QueueListener` cannot bound
+the queue in bytes, and waits for ever when it stops behind a full pipe. Its `RotatingFileHandler` follows links, and
+replaces whatever file has the rotated name.
+"""
 
 import io
 import logging
