@@ -61,6 +61,21 @@ def test_dynamic_use_is_redirected(request):
 def test_other_tests_are_not_redirected():
     assert os.environ.get("KUBECONFIG") == ENVIRONMENT
 """
+IMPORT_TESTS = """
+import sys
+
+def test_passes(apiserver):
+    pass
+
+def test_imports():
+    modules = {name: module for name, module in sys.modules.items() if name.startswith("crdkit")}
+    rewritten = {name for name, module in modules.items() if module.__spec__.loader is __spec__.loader}
+    assert rewritten <= {"crdkit", "crdkit.testing", "crdkit.testing.plugin_entry"}
+    assert "crdkit.testing.traces.summary" not in modules
+
+def test_fails():
+    assert len("ab") == 3
+"""
 
 
 def test_fixtures_work_without_a_conftest(tmp_path: Path) -> None:
@@ -71,6 +86,13 @@ def test_fixtures_work_without_a_conftest(tmp_path: Path) -> None:
     (tmp_path / "test_kites.py").write_text(TESTS)
     output = run_pytest(tmp_path).stdout
     assert "\n7 passed in" in output, output
+
+
+def test_a_passing_test_loads_crdkit_from_its_bytecode_and_no_summary(tmp_path: Path) -> None:
+    (tmp_path / "test_imports.py").write_text(IMPORT_TESTS)
+    output = run_pytest(tmp_path).stdout
+    assert "1 failed, 2 passed" in output, output
+    assert "assert 2 == 3" in output  # The user's own asserts are rewritten.
 
 
 @pytest.mark.parametrize(

@@ -9,9 +9,8 @@ from __future__ import annotations
 import importlib
 from typing import TYPE_CHECKING, Any, Final
 
-from crdkit.options.declarations import ServerOptions
-
 if TYPE_CHECKING:
+    from crdkit.options.declarations import ServerOptions
     from crdkit.testing.backend import Response
     from crdkit.testing.client import Match
     from crdkit.testing.errors import (
@@ -74,6 +73,7 @@ _MODULES: Final = {
     "Rejected": "crdkit.testing.errors",
     "Response": "crdkit.testing.backend",
     "Server": "crdkit.testing.server",
+    "ServerOptions": "crdkit.options.declarations",
     "Simulation": "crdkit.testing.simulation",
     "SimulationWarning": "crdkit.testing.errors",
     "UnusedFaultWarning": "crdkit.testing.errors",

@@ -297,7 +297,7 @@ def pytest_runtest_makereport(
     if (trace := item.stash.get(_TRACE, None)) is None:
         return report
     if report.failed:
-        from crdkit.testing.traces.summary import TITLE
+        from crdkit.testing.traces import TITLE
 
         explanation = trace.explain(call.excinfo, item.path)
         if item.config.getoption("showcapture", "all") != "all" and hasattr(report.longrepr, "addsection"):

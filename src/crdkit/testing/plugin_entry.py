@@ -1,8 +1,36 @@
 """What pytest loads in every environment that has crdkit. It must not harm a suite whose pytest is too old."""
 
 import inspect
+import sys
+from collections.abc import Sequence
+from importlib.machinery import ModuleSpec
+from types import ModuleType
 
 import pytest
+
+
+class _WithoutRewriting:
+    """Imports crdkit's modules as if pytest's ``hook`` for rewriting asserts were not installed.
+
+    pytest rewrites all modules of a plugin's distribution. It ignores the bytecode that pip has compiled, which costs a
+    second in each new environment. Its marker for docstrings does not help: such a module is still compiled again.
+    """
+
+    def __init__(self, hook: object) -> None:
+        self._hook = hook
+
+    def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        """Ask the later finders, such as those of coverage tools, for a module of crdkit."""
+        if not name.startswith("crdkit."):
+            return None
+        finders = [finder for finder in sys.meta_path[sys.meta_path.index(self) + 1 :] if finder is not self._hook]
+        return next(filter(None, (finder.find_spec(name, path, target) for finder in finders)), None)
+
+
+for _position, _finder in enumerate(sys.meta_path):
+    if _finder is __spec__.loader:  # The hook has loaded this module, unless rewriting is off.
+        sys.meta_path.insert(_position, _WithoutRewriting(_finder))
+        break
 
 if hasattr(pytest, "StashKey") and "wrapper" in inspect.signature(pytest.hookimpl).parameters:
     pytest_plugins = ["crdkit.testing.plugin"]

@@ -11,7 +11,7 @@ import pytest
 
 from crdkit.apiserver.trace import secrets
 from crdkit.apiserver.trace.secrets import Redactor, redactor_for_process
-from crdkit.testing.traces.summary import TITLE
+from crdkit.testing.traces import TITLE
 
 _PLACES: Final = ("path", "style")
 """The fields of pytest's representation of an error that an editor or pytest itself reads."""

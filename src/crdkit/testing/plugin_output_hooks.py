@@ -1,6 +1,6 @@
 """Passes what pytest is about to print to `plugin_output`, which is imported only if there may be a server.
 
-PYTEST_DONT_REWRITE, or pytest 8 warns in an editable installation that `plugin` has already imported this module.
+PYTEST_DONT_REWRITE, or pytest warns that `plugin` has already imported this module.
 """
 
 import sys

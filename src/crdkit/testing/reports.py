@@ -1,5 +1,7 @@
 """Explains the tests of a pytest session: the summary of each failed test, and one trace file for all of them."""
 
+from __future__ import annotations
+
 import logging
 from collections import deque
 from collections.abc import Coroutine
@@ -7,14 +9,17 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from time import time  # This name is not replaced when a test patches time.time.
-from typing import Any, Final, override
+from typing import TYPE_CHECKING, Any, Final, override
 
 import pytest
 
 from crdkit.testing.backend import Backend
 from crdkit.testing.plugin_output import printable
-from crdkit.testing.traces import files, summary
+from crdkit.testing.traces import files
 from crdkit.testing.traces.live import Failure, LiveSection, Pieces
+
+if TYPE_CHECKING:
+    from crdkit.testing.traces.summary import Caveat
 
 _RESPONSE_SECONDS: Final = 30.0
 _MAX_RECORDS: Final = 2000
@@ -65,6 +70,8 @@ class TestTrace:
             return f"There is no summary, because of an error: {error!r}"
 
     def _explain(self, failure: Failure | None) -> str:
+        from crdkit.testing.traces import summary  # noqa: PLC0415 (most tests pass)
+
         capturing = self._section.capture(has_failed=True, failure=failure, own_log=self.log_recorder.pieces())
         if (capture := self._ask_server(capturing)) is None:
             return "There is no summary, because the server has stopped or does not respond."
@@ -88,7 +95,7 @@ class TestTrace:
             return [files.failure(self._path, error)]
         return files.save_logs(files.directory_of_test(self._path, capture.title), capture.logs)
 
-    def caveats(self) -> list[summary.Caveat]:
+    def caveats(self) -> list[Caveat]:
         """Return the caveats about the pass of the test."""
         return self._ask_server(self._section.caveats()) or []
 

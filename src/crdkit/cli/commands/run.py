@@ -43,7 +43,7 @@ from crdkit.testing.backend import wait_for_programs
 from crdkit.testing.discovery_caches import remove_discovery_file
 from crdkit.testing.errors import NotReady, Rejected
 from crdkit.testing.installation.installer import Installer
-from crdkit.testing.traces import endpoint, files, summary
+from crdkit.testing.traces import TITLE, endpoint, files, summary
 from crdkit.testing.traces.live import Capture, LiveSection
 from crdkit.testing.traces.reading import parse
 
@@ -220,7 +220,7 @@ def _explain(section: LiveSection, capture: Capture, trace_file: Path | None) ->
         for line in footer:
             _report(escaping.terminal(line))
     else:
-        _report("\n".join([summary.TITLE, *summary.render(summary.summarize(sections), footer)]))
+        _report("\n".join([TITLE, *summary.render(summary.summarize(sections), footer)]))
 
 
 async def _prepare(

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apiserver.observability.trace_export import Parts
-from crdkit.testing.traces import endpoint, files, reading, summary
+from crdkit.testing.traces import TITLE, endpoint, files, reading, summary
 
 MAX_SUMMARIZED_BYTES: Final = files.MAX_FILE_BYTES
 """The size from which a summary takes no more servers, since it needs all of their entries in memory."""
@@ -58,7 +58,7 @@ def _explain(traces: _Parts, path: Path) -> list[str]:
         footer.append(files.location(path))
     if endpoint.was_asked(summarized):
         return [f"crdkit envtest: {line}" for line in footer]
-    return [f"crdkit envtest: {summary.TITLE}", *summary.render(summary.summarize(summarized), footer)]
+    return [f"crdkit envtest: {TITLE}", *summary.render(summary.summarize(summarized), footer)]
 
 
 class _Parts:

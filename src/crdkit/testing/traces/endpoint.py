@@ -13,6 +13,7 @@ from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints.messages import HttpResponse
 from crdkit.apiserver.test_hooks.control import PREFIX, ControlHandler, check_types
+from crdkit.testing.traces import TITLE
 
 if TYPE_CHECKING:
     from crdkit.apiserver.run import Server
@@ -56,7 +57,7 @@ class SummaryHandler(ControlHandler):
         def explain() -> list[str]:
             trace_file = files.default_path(self._started, os.getpid(), of_tests=True)
             footer = files.save_test(trace_file, capture.title, capture.lines, capture.logs)
-            return [f"crdkit: {summary.TITLE}", *summary.render(capture.summarize(), footer), ""]
+            return [f"crdkit: {TITLE}", *summary.render(capture.summarize(), footer), ""]
 
         return HttpResponse("\n".join(await run_in_thread(explain)).encode(), content_type="text/plain; charset=utf-8")
 

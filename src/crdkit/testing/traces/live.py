@@ -19,11 +19,11 @@ from crdkit.apiserver.storage.types import Entry
 from crdkit.apiserver.trace.entries import AnyEntry, Category, ChangeEntry, Delivery, Note, RequestEntry, Subject, Wait
 from crdkit.apiserver.trace.lines import Log, ObjectJson, Unchanged
 from crdkit.apiserver.trace.trace import Excerpt
-from crdkit.testing.traces import reading, summary
 from crdkit.testing.traces.scope import Scope, readable_entry
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
+    from crdkit.testing.traces.summary import Caveat, Summary
 
 type Pieces = Sequence[tuple[float, bytes]]
 """The output of a program, in pieces that each follow their time in Unix seconds."""
@@ -54,8 +54,10 @@ class Capture(NamedTuple):
     closing_lines: list[bytes]
     logs: dict[str, bytes]
 
-    def summarize(self) -> summary.Summary:
+    def summarize(self) -> Summary:
         """Return the facts about the section."""
+        from crdkit.testing.traces import reading, summary  # noqa: PLC0415 (most tests pass)
+
         return summary.summarize(reading.parse(self.lines))
 
 
@@ -130,7 +132,7 @@ class LiveSection:
         """Add the objects and the logs of a capture to the server's own trace file."""
         self._trace.closing_lines = capture.closing_lines
 
-    async def caveats(self) -> list[summary.Caveat]:
+    async def caveats(self) -> list[Caveat]:
         """Return the caveats about a pass. This is quick, since it looks only at notes and forbidden users."""
         entries, omitted = await self._excerpt()
         requests = [kept.entry for kept in entries if isinstance(kept.entry, RequestEntry)]
@@ -144,6 +146,8 @@ class LiveSection:
         needed = Excerpt([kept for kept in entries if is_needed(kept.entry)], omitted)
         if not needed.entries:
             return []
+        from crdkit.testing.traces import reading, summary  # noqa: PLC0415 (most tests have no caveat)
+
         return summary.caveats(reading.parse(Exporter(self._trace).section(self._start, needed)))
 
     async def _excerpt(self) -> Excerpt:

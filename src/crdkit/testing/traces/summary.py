@@ -29,7 +29,6 @@ from crdkit.testing.traces.index import Index
 from crdkit.testing.traces.reading import Section, paused_garbage_collection
 from crdkit.testing.traces.waits import Period
 
-TITLE: Final = "what the API server saw"
 MAX_LINES: Final = 30
 MAX_LINE_LENGTH: Final = 600
 """Enough for a whole validation error or failed webhook call, which has its cause in the middle."""
