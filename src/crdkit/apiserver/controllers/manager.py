@@ -5,21 +5,10 @@ from crdkit.apiserver.controllers.api_services import APIServiceController
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.crd_finalizer import CRDFinalizer
 from crdkit.apiserver.controllers.crd_status import CRDStatusController
-from crdkit.apiserver.controllers.garbage_collection.collector import GarbageCollector
-from crdkit.apiserver.controllers.namespace_defaults import NamespaceDefaultsController
 from crdkit.apiserver.controllers.namespaces import DELETION_GRACE_SECONDS, NamespaceController
-from crdkit.apiserver.controllers.pod_termination import PodTerminationController
-from crdkit.apiserver.controllers.policy_status import PolicyStatusController
-from crdkit.apiserver.controllers.quota_status import QuotaStatusController
-from crdkit.apiserver.controllers.role_aggregation import RoleAggregationController
-from crdkit.apiserver.controllers.storage_migration import StorageMigrationController
-from crdkit.apiserver.controllers.storage_protection import (
-    AttributesClassProtectionController,
-    ClaimProtectionController,
-    VolumeProtectionController,
-)
-from crdkit.apiserver.controllers.token_secrets import TokenSecretController
 from crdkit.apiserver.resources.registry import Registry
+
+# ruff: noqa: PLC0415 (the checkers start only the controllers of CRDs, and importing the others would slow them down)
 
 
 class ControllerSet:
@@ -73,6 +62,20 @@ class ControllerManager(ControllerSet):
         root_ca: str | None = None,
         has_kubelet: bool = False,
     ) -> None:
+        from crdkit.apiserver.controllers.garbage_collection.collector import GarbageCollector
+        from crdkit.apiserver.controllers.namespace_defaults import NamespaceDefaultsController
+        from crdkit.apiserver.controllers.pod_termination import PodTerminationController
+        from crdkit.apiserver.controllers.policy_status import PolicyStatusController
+        from crdkit.apiserver.controllers.quota_status import QuotaStatusController
+        from crdkit.apiserver.controllers.role_aggregation import RoleAggregationController
+        from crdkit.apiserver.controllers.storage_migration import StorageMigrationController
+        from crdkit.apiserver.controllers.storage_protection import (
+            AttributesClassProtectionController,
+            ClaimProtectionController,
+            VolumeProtectionController,
+        )
+        from crdkit.apiserver.controllers.token_secrets import TokenSecretController
+
         super().__init__(
             NamespaceController(registry, grace=grace),
             RoleAggregationController(registry),
