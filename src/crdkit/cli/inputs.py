@@ -1,9 +1,6 @@
 """The options with which every command reads manifests."""
 
-import atexit
-import gc
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Sequence
 from dataclasses import fields
 from functools import wraps
 from typing import Any, Final
@@ -129,8 +126,7 @@ def load(paths: Sequence[str], reading: ReadOptions, progress: Progress, *, is_w
     """
     if not paths:
         raise NoInput("no files given")
-    with rare_collections():
-        manifests = loading.load(paths, reading, progress)
+    manifests = loading.load(paths, reading, progress)
     if is_whole_input:
         warn_if_nothing_to_render(reading)
     return manifests
@@ -141,16 +137,3 @@ def warn_if_nothing_to_render(reading: ReadOptions) -> None:
     if reading.render:  # --no-render has its own warning.
         options.warn_unused("without a Helm chart in the input", *set(_HELM_PARAMETERS) - reading.used)
         options.warn_unused("without a kustomization in the input", *{"kustomize_option"} - reading.used)
-
-
-@contextmanager
-def rare_collections() -> Iterator[None]:
-    """Make the garbage collector run rarely. Documents live until exit, so scanning them for cycles wastes time."""
-    atexit.register(gc.freeze)
-    thresholds = gc.get_threshold()
-    gc.set_threshold(200_000, 100, 100)
-    try:
-        yield
-    finally:
-        gc.freeze()
-        gc.set_threshold(*thresholds)

@@ -1,5 +1,7 @@
 """The ``crdkit`` entry point. A command's module is imported only when that command runs."""
 
+import atexit
+import gc
 import importlib
 import io
 import logging
@@ -17,6 +19,7 @@ from crdkit.checkers.report import escaping
 from crdkit.cli import options, standard_streams
 
 _EXIT_SECONDS: Final = 2.0
+_OBJECTS_PER_COLLECTION: Final = 200_000
 SECTIONS: Final = {
     "Run a server": {
         "serve": "Run the API server.",
@@ -102,6 +105,9 @@ class _LazyGroup(click.Group):
     def __call__(self, *args: Any, **kwargs: Any) -> Any:
         """Run a command as the main program of the process."""
         sys.excepthook = _print_traceback
+        # Modules and documents live until exit, so scanning them for cycles wastes time. A server has its own settings.
+        gc.set_threshold(_OBJECTS_PER_COLLECTION)
+        atexit.register(gc.freeze)
         self._is_interrupted = False
         try:
             with standard_streams.guarded():

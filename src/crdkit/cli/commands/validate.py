@@ -118,7 +118,7 @@ def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting
         keep_objects=False,
     )
     given = pipeline.Options(settings=settings, fail_on_unchecked=fail_on.unchecked, **values)
-    with reporting.progress() as progress, inputs.rare_collections():
+    with reporting.progress() as progress:
         report = pipeline.validate_paths(given, progress)
     _warn_of_unused_options(given, report)
     baseline.apply(report)
