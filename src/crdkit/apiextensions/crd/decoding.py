@@ -58,13 +58,15 @@ def _is_normalized(schemas: list[JsonObject | None]) -> bool:
     Examples of what would need rewriting are ``required: []``, ``items: true`` and ``default: 1.0``.
     """
     for node in nodes(schemas):
+        if node.get("items") is True:
+            return False
+        if _FREE_FORM.isdisjoint(node) and all(node.values()):  # most nodes
+            continue
         for keyword, value in node.items():
             if keyword in _FREE_FORM and not deep_equal(value, canonical(value)):
                 return False
             if not value and value in _EMPTY and keyword != "default":
                 return False
-        if node.get("items") is True:
-            return False
     return True
 
 

@@ -28,7 +28,8 @@ def nodes(schema: Json) -> Iterator[JsonObject]:
         node = pending.pop()
         if isinstance(node, dict):
             yield node
-            if nesting := _NESTING_KEYWORDS.intersection(node):
+            if not _NESTING_KEYWORDS.isdisjoint(node):
+                nesting = _NESTING_KEYWORDS.intersection(node)
                 for keyword in nesting if len(nesting) == 1 else sorted(nesting, key=_VISITING_ORDER, reverse=True):
                     child = node[keyword]
                     pending += reversed((child or {}).values()) if keyword in _MAP_KEYWORDS else (child,)

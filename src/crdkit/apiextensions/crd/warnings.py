@@ -17,8 +17,9 @@ class FormatWarning(str):
 
 def create_warnings(crd: JsonObject, *, kube: KubeVersion) -> list[str]:
     """Return the API warnings for a new CRD: unrecognized formats, and sets whose items are not scalars."""
-    unknown_formats = _format_warnings(crd, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
-    set_warnings = _set_warnings(crd) if kube.has(Feature.NON_SCALAR_SET_WARNINGS) else ()
+    nodes = [node for node in all_nodes(crd) if "format" in node or "x-kubernetes-list-type" in node]
+    unknown_formats = _format_warnings(nodes, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
+    set_warnings = _set_warnings(nodes) if kube.has(Feature.NON_SCALAR_SET_WARNINGS) else ()
     return list(dict.fromkeys((*unknown_formats, *sorted(set_warnings))))
 
 
@@ -28,11 +29,11 @@ def update_warnings(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> l
     return [warning for warning in create_warnings(new, kube=kube) if warning not in existing]
 
 
-def _format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
-    """Yield a warning for each format in the schemas of a CRD that the server does not recognize."""
+def _format_warnings(nodes: list[JsonObject], kube: KubeVersion) -> Iterator[str]:
+    """Yield a warning for each format in some schema nodes that the server does not recognize."""
     from crdkit.apiextensions.schema.formats.recognized import is_recognized  # noqa: PLC0415 (keeps start-up fast)
 
-    for node in all_nodes(crd):
+    for node in nodes:
         name, type_ = node.get("format"), node.get("type", "")
         if kube.has(Feature.FORMAT_WARNINGS_IGNORE_TYPE):
             type_ = "string"
@@ -40,8 +41,8 @@ def _format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
             yield FormatWarning(f"unrecognized format {fmt.quote(name)}")
 
 
-def _set_warnings(crd: JsonObject) -> Iterator[str]:
-    for node in all_nodes(crd):
+def _set_warnings(nodes: list[JsonObject]) -> Iterator[str]:
+    for node in nodes:
         items = node.get("items") if node.get("x-kubernetes-list-type") == "set" else None
         if isinstance(items, dict) and items.get("type") in ("object", "array"):
             yield (
