@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError, failure
-from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints import target
 from crdkit.apiserver.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
@@ -49,7 +48,7 @@ class Response(NamedTuple):
 class _Checkpoint(NamedTuple):
     snapshot: Snapshot
     webhook_routes: dict[str, Route]
-    last_applied: dict[str, JsonObject]
+    last_applied: dict[str, bytes]
 
 
 async def wait_for_programs(simulation: Simulation | None, *, skip_delays: bool = False) -> None:
@@ -86,8 +85,8 @@ class Backend:
         self.trace = Trace()
         self.handler_errors: deque[BaseException] = deque(maxlen=1)
         """The last failure in a function of the test that the server has called, until `raise_handler_error`."""
-        self.last_applied: dict[str, JsonObject] = {}
-        """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
+        self.last_applied: dict[str, bytes] = {}
+        """The last applied JSON by UID. kubectl uses an annotation, which is too small for large CRDs."""
         self.in_flight: set[asyncio.Timeout] = set()
         router = partial(WebhookRouter, self.webhook_routes, self.trace, self.handler_errors.append)
         traced = replace(settings, trace=self.trace, handlers=[partial(SummaryHandler, simulation)])

@@ -9,6 +9,7 @@ from typing import Any, Final, Literal, TypedDict
 from urllib.parse import urlencode
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.garbage import paused_garbage_collection
 from crdkit.apimachinery.meta.status import failure
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
@@ -93,7 +94,8 @@ class Client:
         """
         backend = self._backend
         reading = partial(manifests.read_options, backend.settings.kube, options or {})
-        objects = manifests.read(manifest, reading, strict=strict)
+        with paused_garbage_collection():
+            objects = manifests.read(manifest, reading, strict=strict)
         if namespace != "default":
             objects = [manifests.in_namespace(document, namespace) for document in objects]
 
@@ -109,6 +111,7 @@ class Client:
         except Rejected as error:
             raise error.with_traceback(None) from None
 
+    @paused_garbage_collection()
     def _apply_all(self, objects: Sequence[Document], *, strict: bool) -> builtins.list[JsonObject]:
         applied = []
         for document in objects:
@@ -335,17 +338,20 @@ class Client:
     def _apply(self, obj: JsonObject, namespace: str, query: str) -> JsonObject:
         backend, name = self._backend, obj["metadata"].get("name")
         mapping = backend.call(kinds.by_kind, backend.server.registry, obj["apiVersion"], obj["kind"])
+        encoded = json.encode(obj)
         for _ in range(_APPLY_ATTEMPTS):
             if name and (live := self._find(mapping.path(namespace, name))):
-                previous = backend.last_applied.get(live["metadata"]["uid"]) or kubectl_apply.recorded(live) or {}
+                applied = backend.last_applied.get(live["metadata"]["uid"])
+                previous = json.decode(applied) if applied else kubectl_apply.recorded(live) or {}
                 merged = kubectl_apply.updated(live, previous, obj, backend.settings.kube)
                 response = self.request("PUT", mapping.path(namespace, name) + query, merged)
             else:
-                response = self.request("POST", mapping.path(namespace) + query, kubectl_apply.created(obj))
+                body = kubectl_apply.created(obj) if b'":null' in encoded else encoded  # Copying a large CRD is slow.
+                response = self.request("POST", mapping.path(namespace) + query, body)
             if response.code != 409:
                 break
         result = self._checked(response)
-        backend.last_applied[result["metadata"].get("uid", "")] = obj
+        backend.last_applied[result["metadata"].get("uid", "")] = encoded
         return result
 
     def _established_crd(self, name: str) -> JsonObject:

@@ -1,8 +1,6 @@
 """Reads a trace file, and sorts its lines into sections."""
 
-import gc
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final
@@ -10,6 +8,7 @@ from typing import BinaryIO, Final
 import msgspec
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.garbage import paused_garbage_collection
 from crdkit.apiserver.trace.lines import (
     HEADER,
     NO_OBJECT,
@@ -148,18 +147,6 @@ def _add_unfinished(sections: list[Section]) -> None:
     last = sections[-1]
     if last.is_complete:
         sections.append(Section(title="(title missing)", time=last.end, end=last.end, kube_version=last.kube_version))
-
-
-@contextmanager
-def paused_garbage_collection() -> Iterator[None]:
-    """Turn off the collection of cycles in a block. It would take a third of the time for a large trace."""
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()
 
 
 def _add(section: Section, line: AnyLine, objects: dict[str, ObjectJson]) -> None:

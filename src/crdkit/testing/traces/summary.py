@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.garbage import paused_garbage_collection
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.trace.entries import Category
@@ -26,7 +27,7 @@ from crdkit.testing.traces.facts import (
     program_of,
 )
 from crdkit.testing.traces.index import Index
-from crdkit.testing.traces.reading import Section, paused_garbage_collection
+from crdkit.testing.traces.reading import Section
 from crdkit.testing.traces.waits import Period
 
 MAX_LINES: Final = 30
