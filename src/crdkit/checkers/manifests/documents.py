@@ -33,14 +33,16 @@ MAX_BYTES: Final = 128 << 20
 """The size limit of a file, a download or standard input."""
 _SPACE: Final = rb"[ \t\v\f\r]|\xc2[\x85\xa0]|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]|\xe1\x9a\x80|\xe2\x81\x9f|\xe3\x80\x80"
 """Unicode's white space in UTF-8, apart from the line feed."""
+_DASHES: Final = rb"---(?<![^\n]---)"
+"""Matches ``---`` at the start of a line. A pattern that starts with plain text is found much faster than ``^---``."""
 _LATER_SEPARATOR: Final = rb"(?<!\A---)(?>%b)*+(?:#.*+)?(?:\n|\Z)" % _SPACE
 _FIRST_SEPARATOR: Final = rb"(?!#)[ \t]*+(?:#[^\r\n]*+)?\r*+(?:\n|\Z)(?!\xef\xbb\xbf)"
-SEPARATOR: Final = re.compile(rb"^---(?:%b|%b)" % (_LATER_SEPARATOR, _FIRST_SEPARATOR), re.MULTILINE)
+SEPARATOR: Final = re.compile(rb"%b(?:%b|%b)" % (_DASHES, _LATER_SEPARATOR, _FIRST_SEPARATOR))
 """A line between two documents. kubectl leaves a file's first line to the YAML parser, which is stricter."""
 _SECRET_KIND: Final = re.compile(rb"""kind["']?: *["']?Secret\b""")
 _QUOTED: Final = re.compile(r"'[^']{5,}'|`.*`|map\[.*")
 """Matches a value in an error about YAML, such as a password with * at its start that was taken for an alias."""
-_BAD_SEPARATOR: Final = re.compile(rb"^---[ \t\r]*+([^#\n].*)", re.MULTILINE)
+_BAD_SEPARATOR: Final = re.compile(rb"%b[ \t\r]*+([^#\n].*)" % _DASHES)
 _CONTENT: Final = re.compile(rb"^[ \t]*+[^#\s]", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
 
@@ -329,7 +331,7 @@ def with_line_feeds(text: bytes) -> bytes:
 
 def _yaml_documents(data: bytes, file: str, line: int, reader: YamlReader) -> Iterator[ScanResult]:
     for part, first_line in split(data, line):
-        if b"---" in part and (separator := _BAD_SEPARATOR.search(part)):
+        if separator := _BAD_SEPARATOR.search(part):
             message = f"invalid Yaml document separator: {separator[1].strip().decode(errors='replace')}"
             yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
             continue

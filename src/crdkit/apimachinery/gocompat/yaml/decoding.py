@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
 import yaml as pyyaml
+from yaml import MappingEndEvent, MappingStartEvent, ScalarEvent, SequenceEndEvent
 
 from crdkit.apimachinery.gocompat import fmt, json, numeric
 from crdkit.apimachinery.gocompat.json import JsonError
@@ -184,22 +185,23 @@ class _Decoder:
 
     def _value(self, event: Any, depth: int) -> Any:
         value = self._node(event, depth)
-        if type(value) is not float:
-            return value
+        return self._number(value, event) if type(value) is float else value
+
+    def _number(self, value: float, event: Any) -> int | float:
         if not math.isfinite(value):
             self._defer_error(f"json: unsupported value: {fmt.format_float(value)}", event)
         return _json_number(value)
 
     def _node(self, event: Any, depth: int) -> Any:
+        if type(event) is ScalarEvent and event.anchor is None and not event.tag:  # Most nodes take no further call.
+            self._nodes += 1
+            self._size += len(text := event.value)
+            if not event.style:
+                return resolve(text)
+            if self._has_escaped_slash:
+                dialect.check_escapes(event, self._parsed)
+            return text
         if event.anchor is None:
-            if type(event) is pyyaml.ScalarEvent and not event.tag:  # Most nodes, so they take no further call.
-                self._nodes += 1
-                self._size += len(text := event.value)
-                if not event.style:
-                    return resolve(text)
-                if self._has_escaped_slash:
-                    dialect.check_escapes(event, self._parsed)
-                return text
             return self._content(event, depth)
         if isinstance(event, pyyaml.AliasEvent):
             return self._alias(event, depth)
@@ -234,7 +236,7 @@ class _Decoder:
 
     def _content(self, event: Any, depth: int) -> Any:
         self._nodes += 1
-        if type(event) is pyyaml.ScalarEvent:
+        if type(event) is ScalarEvent:
             self._size += len(event.value)
             dialect.check_escapes(event, self._parsed)
             if event.tag:
@@ -245,7 +247,7 @@ class _Decoder:
         outer = self._next
         if event.flow_style and self._has_question_mark:
             self._next = dialect.in_flow(self._events, event)
-        value = self._mapping(depth + 1) if type(event) is pyyaml.MappingStartEvent else self._sequence(depth + 1)
+        value = self._mapping(depth + 1) if type(event) is MappingStartEvent else self._sequence(depth + 1)
         self._next = outer
         return value
 
@@ -258,16 +260,19 @@ class _Decoder:
 
     def _sequence(self, depth: int) -> list[Any]:
         items = []
-        while type(item := self._next()) is not pyyaml.SequenceEndEvent:
+        while type(item := self._next()) is not SequenceEndEvent:
             items.append(self._value(item, depth))
         return items
 
     def _mapping(self, depth: int) -> dict[str, Any]:
         fields: dict[str, Any] = {}
         overridable: set[str] = set()
-        while type(key_event := self._next()) is not pyyaml.MappingEndEvent:
+        next_event = self._next
+        while type(key_event := next_event()) is not MappingEndEvent:
             key = self._node(key_event, depth)
-            value = self._value(value_event := self._next(), depth)
+            value = self._node(value_event := next_event(), depth)
+            if type(value) is float:
+                value = self._number(value, value_event)
             if type(key) is str and key != "<<" and key not in fields:
                 fields[key] = value
                 continue
@@ -314,7 +319,7 @@ def _line(event: Any) -> int:
 
 def _is_merge_key(event: Any) -> bool:
     """Return whether the event of a key ``<<`` merges maps, which it does not if it is quoted or tagged as a string."""
-    return type(event) is pyyaml.ScalarEvent and (event.implicit[0] or event.tag == _MERGE_TAG)
+    return type(event) is ScalarEvent and (event.implicit[0] or event.tag == _MERGE_TAG)
 
 
 def _float_key(key: float) -> str:

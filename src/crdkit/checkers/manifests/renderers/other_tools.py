@@ -110,10 +110,10 @@ def with_test_data_assumption(tree: Tree, build: Build) -> Build:
 
 def _template_inputs(tree: Tree, path: Path, content: bytes) -> Iterator[_Inputs]:
     """Yield a file with the name of its tool, if it is a helmfile or a template of an Ansible role."""
-    if _HELMFILE.search(content) and (b"chart:" in content or "helmfile" in str(path) + content.decode("latin-1")):
+    if (b"chart:" in content or b"helmfile" in content or "helmfile" in str(path)) and _HELMFILE.search(content):
         tree.coverage.unrendered.append(Unrendered(tree.name(path), "helmfile", _HELMFILE_CAUSE))
         yield _Inputs("helmfile", _unless_mixed(tree, path))
-    elif _TEMPLATE.search(content) and any(map(_is_ansible_templates, path.parents)):
+    elif any(map(_is_ansible_templates, path.parents)) and _TEMPLATE.search(content):
         yield _Inputs("Ansible", [path])
 
 
