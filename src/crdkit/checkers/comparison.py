@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.embedded import with_resource_fields
-from crdkit.apiextensions.schema.patterns import compile_pattern
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
 from crdkit.apimachinery.gocompat import duration, json, rfc3339
 from crdkit.apimachinery.meta import paths
@@ -314,5 +313,7 @@ def _quantity(value: Json) -> Quantity | None:
 
 def _holds_quantity(schema: Structural) -> bool:
     """Return whether a field's pattern is one for quantities, such as the one that controller-gen writes."""
+    from crdkit.apiextensions.schema.patterns import compile_pattern  # noqa: PLC0415 (start-up time)
+
     matches = compile_pattern(schema.pattern).matches
     return bool(matches("1") and matches("1Gi") and not matches("1text"))

@@ -23,10 +23,11 @@ from crdkit.checkers.diff.changes import CRDChange, Verdict
 from crdkit.checkers.diff.release.charts import ChartUpgrade, chart_directory, is_created_by_install
 from crdkit.checkers.diff.release.crds import diff_crds
 from crdkit.checkers.diff.release.legacy import load_installed, load_stored, pruning_changes
-from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD
 from crdkit.checkers.manifests import git, loading, sources
 from crdkit.checkers.manifests.documents import Document, NoInput, parsed
 from crdkit.checkers.manifests.files import without_revision
+from crdkit.checkers.manifests.identity import is_crd
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS

@@ -32,7 +32,6 @@ from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
 from crdkit.apiserver.registry.request import Query, Request, Response
 from crdkit.apiserver.registry.resource import Resource
-from crdkit.apiserver.resources.admissionregistration.type_checking import TypeChecker
 from crdkit.apiserver.resources.bootstrap.objects import new_namespace
 from crdkit.apiserver.resources.bootstrap.seeding import seed
 from crdkit.apiserver.resources.builtin.resource import BuiltinResource
@@ -42,14 +41,13 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import ABSENT, Entry
 from crdkit.checkers.dry_run import kubectl_apply
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import (
     ValidationResult,
     error_at,
     status_errors,
     unknown_field_paths,
 )
-from crdkit.checkers.manifests.identity import object_key
+from crdkit.checkers.manifests.identity import is_crd, object_key
 from crdkit.options.declarations import Options
 from crdkit.options.values import DEFAULT_OPTIONS
 
@@ -154,6 +152,10 @@ class TargetCluster:
 
     def policy_mistakes(self, policy: JsonObject) -> list[tuple[FieldPath, str]]:
         """Return the field path and message of each type error in an accepted ValidatingAdmissionPolicy."""
+        from crdkit.apiserver.resources.admissionregistration.type_checking import (  # noqa: PLC0415 (start-up time)
+            TypeChecker,
+        )
+
         registry = self._registry
         return TypeChecker(registry.kinds(), registry.crds.served(), registry.kube).mistakes(policy["spec"])
 

@@ -22,9 +22,7 @@ from crdkit.apiserver.resources.custom.resource import CustomResource
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at
 from crdkit.checkers.dry_run.write import DryRunWrite, FieldValidation
 from crdkit.checkers.manifests import documents
-
-KIND = "CustomResourceDefinition"
-GROUP = "apiextensions.k8s.io"
+from crdkit.checkers.manifests.identity import is_crd
 
 
 class InvalidCRD(ValueError):
@@ -66,11 +64,6 @@ def read_single_crd(path: Path) -> JsonObject:
         msg = f"{path} contains {len(crds)} CRDs ({names}), expected one" if crds else f"{path} contains no CRD"
         raise ValueError(msg)
     return crds[0]
-
-
-def is_crd(value: JsonObject) -> bool:
-    """Return whether an object is a CRD, in any version of apiextensions.k8s.io."""
-    return value.get("kind") == KIND and str(value.get("apiVersion")).startswith(f"{GROUP}/")
 
 
 class CRD:

@@ -9,6 +9,7 @@ from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
 
 DEFAULT_NAMESPACE: Final = "default"
+CRD_KIND: Final = "CustomResourceDefinition"
 
 
 class GroupKind(NamedTuple):
@@ -41,6 +42,11 @@ def group_kind(value: JsonObject, *path: str) -> GroupKind:
     ``path`` selects a nested object to read instead, as in ``group_kind(policy, "spec", "paramKind")``.
     """
     return GroupKind(string_at(value, *path, "apiVersion").rpartition("/")[0], string_at(value, *path, "kind"))
+
+
+def is_crd(value: JsonObject) -> bool:
+    """Return whether an object is a CRD, in any version of apiextensions.k8s.io."""
+    return value.get("kind") == CRD_KIND and str(value.get("apiVersion")).startswith("apiextensions.k8s.io/")
 
 
 def defined_kind(crd: JsonObject) -> GroupKind:

@@ -9,11 +9,10 @@ from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster, without_metadata
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Input
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind
+from crdkit.checkers.manifests.identity import GroupKind, defined_kind, is_crd
 from crdkit.checkers.report.findings import Report, Severity, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds

@@ -128,6 +128,8 @@ def _faulty_fields(manifest: JsonObject, result: ValidationResult) -> dict[Field
     if result.object is None:
         return {error.path: error.field for error in result.errors if error.field and result.code == 422}
     content = {name: value for name, value in manifest.items() if name not in _NOT_STORED_AS_SENT}
+    if only_adds(content, result.object):
+        return {}
     dropped = [difference.path for difference in compare(content, result.object) if _is_dropped(difference)]
     return {path: format_path(path) for path in dropped if path not in result.unknown_paths}
 

@@ -18,10 +18,9 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.values import string_at, value_at
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.files import relative_path
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, is_crd
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay
 from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.plan import Role, Stage, Step

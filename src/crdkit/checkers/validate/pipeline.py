@@ -23,7 +23,6 @@ from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import releases, validator, versions
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
-from crdkit.checkers.validate.live import objects as live_objects
 from crdkit.checkers.validate.live.connection import LiveCluster
 from crdkit.checkers.validate.live.state import ClusterState
 from crdkit.checkers.validate.settings import Settings
@@ -114,6 +113,8 @@ def _read_clusters(options: Options, current: Manifests, existing: Manifests) ->
     """Add the live objects to the ``existing`` ones, and return what else the clusters have shown."""
     if not options.clusters:
         return None
+    from crdkit.checkers.validate.live import objects as live_objects  # noqa: PLC0415 (start-up time)
+
     first = options.clusters[0]
     state = ClusterState(first.discovery, first.namespace, options.reading.served_apis)
     for cluster in options.clusters:

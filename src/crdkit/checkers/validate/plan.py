@@ -18,7 +18,6 @@ from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import SECRET, all_kinds
 from crdkit.apiserver.trace import secrets
 from crdkit.checkers.dry_run.cluster import without_metadata
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import gitops, variables
 from crdkit.checkers.manifests.documents import Document, Input, objects
 from crdkit.checkers.manifests.identity import (
@@ -27,6 +26,7 @@ from crdkit.checkers.manifests.identity import (
     defined_kind,
     display_name,
     group_kind,
+    is_crd,
     object_key,
     served_versions,
 )

@@ -25,7 +25,7 @@ from crdkit.checkers.manifests import documents, hooks
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, object_key
 from crdkit.checkers.manifests.renderers.helm.flags import boolean_in, namespace_in
-from crdkit.checkers.manifests.renderers.helm.installed_crds import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
+from crdkit.checkers.manifests.renderers.helm.ownership import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 
 FIELD_MANAGER: Final = "helm"
 DEFAULT_NAME: Final = "release-name"

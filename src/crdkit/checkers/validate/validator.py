@@ -14,7 +14,7 @@ from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate import batches, overlays
 from crdkit.checkers.validate.crd_sources.library import CATALOG_HINT, CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
-from crdkit.checkers.validate.relations import cluster_needs, definitions, hook_order, release_needs
+from crdkit.checkers.validate.relations import definitions, hook_order
 from crdkit.checkers.validate.runner import Runner
 from crdkit.checkers.validate.settings import Settings
 
@@ -77,6 +77,8 @@ def _findings_between_objects(steps: Sequence[Step], settings: Settings) -> Iter
     yield from definitions.installed_too_early(exact, checked)
     yield from hook_order.findings(not_ignored)
     if settings.cluster:
+        from crdkit.checkers.validate.relations import cluster_needs, release_needs  # noqa: PLC0415 (start-up time)
+
         yield from cluster_needs.findings(steps, checked, settings.cluster, settings)
         yield from release_needs.findings(steps, checked, settings.cluster, settings)
     for step in exact:

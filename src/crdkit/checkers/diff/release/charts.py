@@ -23,7 +23,7 @@ from crdkit.checkers.manifests import files, git, sources
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.hooks import HOOK
-from crdkit.checkers.manifests.renderers.helm.installed_crds import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
+from crdkit.checkers.manifests.renderers.helm.ownership import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 
 _RESOURCE_POLICY: Final = "helm.sh/resource-policy"
 _DIRECTORIES: Final = ("crds", "templates")

@@ -12,10 +12,10 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import cache, documents
 from crdkit.checkers.manifests.cache import Rendered
 from crdkit.checkers.manifests.documents import Document, DocumentText, Input
+from crdkit.checkers.manifests.identity import is_crd
 
 _MIN_BYTES: Final = 2048
 """The size of content below which the cache is not used.
@@ -58,6 +58,8 @@ def _validate(item: Input, kube: KubeVersion) -> Input:
     The descriptions in a v1 CRD's schemas are removed in place, even if the CRD is invalid. An invalid CRD is reported
     later, when the runner creates it.
     """
+    from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD  # noqa: PLC0415 (start-up time)
+
     file, document = item
     if not isinstance(document, Document) or document.value["apiVersion"] != "apiextensions.k8s.io/v1":
         return item

@@ -11,10 +11,9 @@ from functools import cached_property, partial
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.dry_run.crd import KIND
 from crdkit.checkers.manifests import crossplane, documents, files, git, loading, parallel, sources
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_versions
+from crdkit.checkers.manifests.identity import CRD_KIND, GroupKind, defined_kind, served_versions
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.crd_sources import catalog, crd_cache
@@ -26,7 +25,7 @@ CATALOG_HINT: Final = (
 )
 _FIELD: Final = re.compile(rb"""(kind|group)["']?\s*+:\s*+["']?([\w.-]++)""")
 """Finds each ``kind:`` and ``group:`` in the text of a YAML or JSON document, at any depth."""
-_MARKERS: Final = (KIND.encode(), crossplane.KIND.encode())
+_MARKERS: Final = (CRD_KIND.encode(), crossplane.KIND.encode())
 """A file that has neither of these kinds in its text cannot define a CRD, and is not searched."""
 
 
@@ -58,7 +57,7 @@ class _Collection:
             for text, line in documents.split(data):
                 fields = {(name, value.decode()) for name, value in _FIELD.findall(text)}
                 kinds = {value for name, value in fields if name == b"kind"}
-                if kinds.isdisjoint({KIND, crossplane.KIND}):
+                if kinds.isdisjoint({CRD_KIND, crossplane.KIND}):
                     continue
                 for name, group in fields:
                     if name == b"group":

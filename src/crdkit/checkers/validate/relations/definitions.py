@@ -5,10 +5,9 @@ from pathlib import PurePath
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import ROOT
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import exclusions
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import defined_kind
+from crdkit.checkers.manifests.identity import defined_kind, is_crd
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Tool
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate import updates

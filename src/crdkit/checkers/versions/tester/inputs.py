@@ -19,11 +19,10 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.conversion.function import ConversionFunction
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.limits import LimitReached
 from crdkit.checkers.lines import schema_path
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
-from crdkit.checkers.manifests.identity import display_name, group_kind
+from crdkit.checkers.manifests.identity import display_name, group_kind, is_crd
 from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import abbreviate

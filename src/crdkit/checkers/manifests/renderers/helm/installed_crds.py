@@ -19,12 +19,10 @@ from crdkit.checkers.manifests.files import CHART
 from crdkit.checkers.manifests.hooks import HOOK
 from crdkit.checkers.manifests.identity import defined_kind, served_versions
 from crdkit.checkers.manifests.renderers.helm.capabilities import API
+from crdkit.checkers.manifests.renderers.helm.ownership import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.tree import Tree
 
-MANAGED_BY: Final = "app.kubernetes.io/managed-by"
-RELEASE_NAME: Final = "meta.helm.sh/release-name"
-RELEASE_NAMESPACE: Final = "meta.helm.sh/release-namespace"
 _LARGE_FIELDS: Final = ("schema", "managedFields", "kubectl.kubernetes.io/last-applied-configuration")
 _SERVER_METADATA: Final[JsonObject] = {
     "uid": "00000000-0000-4000-8000-000000000000",
