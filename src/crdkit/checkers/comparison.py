@@ -107,6 +107,20 @@ def removed_fields(before: Json, after: Json) -> list[FieldPath]:
     return [difference.path for difference in compare(before, after) if difference.after is ABSENT]
 
 
+def only_adds(before: Json, after: Json) -> bool:
+    """Return whether ``after`` has all of ``before`` in the same place, apart from empty and zero values.
+
+    Then `compare` would find nothing that is lost. This is many times faster, since it neither pairs nor classifies.
+    """
+    if not before or before == after:
+        return True
+    if isinstance(before, dict) and isinstance(after, dict):
+        return all(map(only_adds, before.values(), map(after.get, before)))
+    if isinstance(before, list) and isinstance(after, list):
+        return len(before) <= len(after) and all(map(only_adds, before, after))
+    return False
+
+
 def _inner(pair: Difference, step: PathStep, before: Json, after: Json) -> Difference:
     """Return the pair of values in a field or an item of another pair."""
     declared: PathStep = ANY_KEY
@@ -207,6 +221,8 @@ def _compare_lists(pair: Difference) -> Iterator[Difference]:
 
 def _in_original_order(pair: Difference) -> list[Json]:
     """Return the items of the second list in the order of the first if they are the same, or can be recognized."""
+    if len(pair.after) == 1:
+        return list(pair.after)
     identities = [_identity(pair.schema, item) for item in pair.before]
     if sorted(identities) != sorted(_identity(pair.schema, item) for item in pair.after):
         return list(pair.after) if pair.schema.list_map_keys else _paired_by_content(pair.before, pair.after)

@@ -13,11 +13,10 @@ from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
-from crdkit.checkers.comparison import Difference, compare
+from crdkit.checkers.comparison import Difference, compare, only_adds
 from crdkit.checkers.dry_run.cluster import TargetCluster, start_cluster
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
-from crdkit.checkers.manifests.identity import builtin_groups
+from crdkit.checkers.manifests.identity import builtin_groups, is_crd
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.validate.plan import Step
 
