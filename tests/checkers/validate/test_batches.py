@@ -25,7 +25,10 @@ def others(batch: list[Step]) -> list[str]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("jobs", "count"), [(1, 1), (2, 4), (50, 4)])
-def test_every_object_is_in_one_batch_with_what_it_needs(jobs: int, count: int) -> None:
+def test_every_object_is_in_one_batch_with_what_it_needs(
+    jobs: int, count: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(batches, "_MIN_BATCH", 200)
     ordinary = [make(f"a{number}") for number in range(301) for make in (config_map, crontab)]
     values = [*ordinary, obj("Job", "a", "batch/v1"), namespace("baseline"), CRD, obj("A", "a", "z.example/v1")]
     values += [obj("Secret", f"a{number}") for number in range(100)]

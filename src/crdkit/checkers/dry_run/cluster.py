@@ -47,7 +47,7 @@ from crdkit.checkers.dry_run.result import (
     status_errors,
     unknown_field_paths,
 )
-from crdkit.checkers.manifests.identity import is_crd, object_key
+from crdkit.checkers.manifests.identity import is_crd, namespace_and_name, object_key
 from crdkit.options.declarations import Options
 from crdkit.options.values import DEFAULT_OPTIONS
 
@@ -182,7 +182,7 @@ class TargetCluster:
             manifest = kubectl_apply.annotated(manifest, namespace)
         entry = self._stored(resource, manifest)
         try:
-            request = await self._request(resource, manifest, deployer, dry_run=dry_run)
+            request = await self._request(resource, manifest, entry, deployer, dry_run=dry_run)
             if entry and deployer.patches_from and resource.info.typed:
                 live = await resource.main.read(entry)
                 if json.decode(request.body) == live:  # Helm does not send an empty patch.
@@ -195,7 +195,7 @@ class TargetCluster:
             assert isinstance(response, Response)
             body = response.body if isinstance(response.body, bytes) else response.body.joined()
             if dry_run:
-                _check_size(resource, _storage_key(resource, manifest), body, entry)
+                _check_size(resource, manifest, body, entry)
         except StatusError as error:
             if error.code == 409 and retries and self._stored(resource, manifest) != entry:
                 return await self.apply(resource, manifest, deployer, dry_run=dry_run, retries=retries - 1)
@@ -286,25 +286,24 @@ class TargetCluster:
         return self._registry.cache.get(_storage_key(resource, manifest)) if resource.info.prefix else None
 
     async def _request(
-        self, resource: Resource, manifest: JsonObject, deployer: DeployClient, *, dry_run: bool
+        self, resource: Resource, manifest: JsonObject, entry: Entry | None, deployer: DeployClient, *, dry_run: bool
     ) -> Request:
         info = resource.info
-        key = object_key(manifest, namespaced=info.namespaced)
+        namespace, name = namespace_and_name(manifest, namespaced=info.namespaced)
         query = Query(fieldManager=[deployer.field_manager], fieldValidation=["Warn"])
         query.update({"dryRun": ["All"]} if dry_run else {})
-        request = Request("create", info.group, info.version, info.plural, "", key.namespace, query=query)
+        request = Request("create", info.group, info.version, info.plural, "", namespace, query=query)
         request.user = deployer.user
         request.content_type = "application/json"
         is_exported = string_at(manifest, "metadata", "resourceVersion")
         body = without_metadata(manifest, "resourceVersion") if is_exported else manifest
-        entry = self._stored(resource, manifest)
         if deployer.method is Method.SERVER_SIDE:
-            request.verb, request.name, request.content_type = "patch", key.name, APPLY_PATCH
+            request.verb, request.name, request.content_type = "patch", name, APPLY_PATCH
             # Conflicts are known only for an object that was exported with its managedFields.
             if deployer.force_conflicts or (entry and entry.key not in self._with_managers):
                 request.query = Query(query, force=["true"])
         elif entry and deployer.method is not Method.CREATE:
-            request.verb, request.name = "update", key.name
+            request.verb, request.name = "update", name
             body = await self._updated(resource, entry, without_metadata(body, "uid"), deployer)
         elif deployer.method is Method.CLIENT_SIDE:
             body = kubectl_apply.created(body)
@@ -367,18 +366,17 @@ def validates_spec(resource: Resource) -> bool:
 
 
 def _storage_key(resource: Resource, manifest: JsonObject) -> str:
-    key = object_key(manifest, namespaced=resource.info.namespaced)
-    return resource.info.key(key.namespace, key.name)
+    return resource.info.key(*namespace_and_name(manifest, namespaced=resource.info.namespaced))
 
 
-def _check_size(resource: Resource, key: str, body: bytes, entry: Entry | None) -> None:
+def _check_size(resource: Resource, manifest: JsonObject, body: bytes, entry: Entry | None) -> None:
     """Raise the `StatusError` that storing the response to a dry run would give. A dry run does not reach etcd."""
     if len(body) <= limits.MAX_ETCD_REQUEST_BYTES or not resource.info.prefix:
         return
     obj = json.decode(body)
     if resource.info.typed and not is_crd(obj):  # A cluster stores these kinds as protobuf, which is smaller.
         body = envelope.encode(obj, resource.info.kube)
-    limits.check_size(key, body, entry.revision if entry else 0)
+    limits.check_size(_storage_key(resource, manifest), body, entry.revision if entry else 0)
 
 
 def _decoded(resource: Resource, manifest: JsonObject) -> JsonObject:

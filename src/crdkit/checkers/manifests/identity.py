@@ -4,7 +4,7 @@ from functools import cache
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
 
@@ -41,7 +41,8 @@ def group_kind(value: JsonObject, *path: str) -> GroupKind:
 
     ``path`` selects a nested object to read instead, as in ``group_kind(policy, "spec", "paramKind")``.
     """
-    return GroupKind(string_at(value, *path, "apiVersion").rpartition("/")[0], string_at(value, *path, "kind"))
+    typed = mapping_at(value, *path) if path else value
+    return GroupKind(string_at(typed, "apiVersion").rpartition("/")[0], string_at(typed, "kind"))
 
 
 def is_crd(value: JsonObject) -> bool:
@@ -63,8 +64,13 @@ def served_versions(crd: JsonObject) -> list[str]:
 
 def object_key(value: JsonObject, *, namespaced: bool = True) -> ObjectKey:
     """Return the kind, namespace and name that identify a manifest. A missing namespace is ``default``."""
-    namespace = string_at(value, "metadata", "namespace") or DEFAULT_NAMESPACE
-    return ObjectKey(group_kind(value), namespace if namespaced else "", string_at(value, "metadata", "name"))
+    return ObjectKey(group_kind(value), *namespace_and_name(value, namespaced=namespaced))
+
+
+def namespace_and_name(value: JsonObject, *, namespaced: bool) -> tuple[str, str]:
+    """Return the namespace and the name of a manifest's `object_key`."""
+    namespace = (string_at(value, "metadata", "namespace") or DEFAULT_NAMESPACE) if namespaced else ""
+    return namespace, string_at(value, "metadata", "name")
 
 
 def display_name(value: JsonObject, *, namespaced: bool = False) -> str:

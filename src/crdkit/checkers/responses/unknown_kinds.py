@@ -51,8 +51,7 @@ def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[FieldPath, str] 
 
 def is_newer(obj: JsonObject, api_versions: Sequence[str]) -> bool:
     """Return whether an object's version is later than all ``api_versions``, as ``v2alpha1`` is later than ``v1``."""
-    own = _release_order(string_at(obj, "apiVersion"))
-    if own is None or not api_versions:
+    if not api_versions or (own := _release_order(string_at(obj, "apiVersion"))) is None:
         return False
     others = [_release_order(api_version) for api_version in api_versions]
     return all(other is not None and own > other for other in others)

@@ -14,7 +14,7 @@ from crdkit.checkers.manifests.identity import defined_kind, is_crd
 from crdkit.checkers.validate.overlays import Contents
 from crdkit.checkers.validate.plan import Role, Stage, Step, in_order
 
-_MIN_BATCH: Final = 200
+_MIN_BATCH: Final = 500
 """The number of objects that is worth starting a process and a cluster for.
 
 The three numbers here are rough, and affect only the speed. The findings do not depend on the batches.
@@ -36,7 +36,16 @@ def divide(clusters: Sequence[Contents], jobs: int) -> list[list[Step]]:
     for contents in clusters:
         parts = _parts(contents.checked, size) if jobs > 1 else [contents.checked]
         batches += [in_order([*part, *_needed(part, contents)]) for part in parts]
+    if (
+        jobs > 1
+    ):  # The objects are independent then. Those of one kind run the same code, which stays in the CPU's cache.
+        batches = [sorted(batch, key=_ordinary_kind) for batch in batches]
     return sorted(batches, key=lambda batch: -_weight(batch))
+
+
+def _ordinary_kind(step: Step) -> tuple[str, ...]:
+    """Return a key that leaves the context first and in its order, and sorts the other objects by kind."""
+    return () if step.is_context else step.key.group_kind
 
 
 def _parts(steps: list[Step], size: int) -> Iterator[list[Step]]:

@@ -114,9 +114,9 @@ def is_method_unknown(document: Document, chosen: DeployClient) -> bool:
 
 def is_too_large_to_apply(step: Step) -> bool:
     """Return whether the copy of a manifest that client-side apply keeps in an annotation would exceed the limit."""
-    # A shortcut for most objects. Go's escapes make the copy at most six times as long, and the other annotations are
-    # no longer than the manifest.
-    if 8 * len(json.encode(step.document.value)) < ANNOTATIONS_LIMIT:
+    # A shortcut for most objects. Go's escapes and floats make the copy at most six times as long, and the other
+    # annotations are no longer than the manifest.
+    if 8 * len(json.encode_without_floats(step.document.value)) < ANNOTATIONS_LIMIT:
         return False
     annotated = kubectl_apply.annotated(step.document.value, step.key.namespace)
     annotations = mapping_at(annotated, "metadata", "annotations")

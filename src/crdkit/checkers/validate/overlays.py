@@ -64,9 +64,12 @@ def assign(steps: Sequence[Step]) -> list[Step]:
             overlay = _own_overlay(step, directories)
         else:
             overlay = successors.get(step.overlay, NO_OVERLAY)
-        origin = step.document.origin._replace(overlay=overlay)
-        assigned.append(step._replace(document=replace(step.document, origin=origin)))
+        assigned.append(step if overlay == step.overlay else _moved(step, overlay))
     return assigned
+
+
+def _moved(step: Step, overlay: Overlay) -> Step:
+    return step._replace(document=replace(step.document, origin=step.document.origin._replace(overlay=overlay)))
 
 
 def _own_overlay(step: Step, conflicting_directories: Collection[PurePath]) -> Overlay:
@@ -123,11 +126,15 @@ def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
     context = [step for step in chain(old, *checked.values()) if step.is_context]
     candidates = grouped(context, lambda step: step.key)
     shared = _shared_context(checked)
-    steps_by_key = grouped(steps, lambda step: step.key)
+    old_keys = {step.key for step in old}
+    steps_by_key = grouped([step for step in steps if step.key in old_keys], lambda step: step.key)
     for members in _overlays_by_cluster(checked, existing):
         own_new = []
         for member in members:
-            own_new += [step._replace(previous=_previous(step, steps_by_key[step.key])) for step in checked[member]]
+            own_new += [
+                step._replace(previous=_previous(step, steps_by_key[step.key])) if step.key in old_keys else step
+                for step in checked[member]
+            ]
         first = members[0]
         own_old = list(existing.get(NO_OVERLAY, []))
         if first != NO_OVERLAY:

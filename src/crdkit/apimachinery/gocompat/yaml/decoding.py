@@ -8,6 +8,7 @@ import copy
 import math
 import re
 import struct
+import sys
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
@@ -274,7 +275,7 @@ class _Decoder:
             if type(value) is float:
                 value = self._number(value, value_event)
             if type(key) is str and key != "<<" and key not in fields:
-                fields[key] = value
+                fields[sys.intern(key)] = value  # Few keys differ, and sharing them saves memory and time in pickle.
                 continue
             is_merge = key == "<<" and _is_merge_key(key_event)
             for raw_key, child in self._merged_fields(value, value_event) if is_merge else ((key, value),):

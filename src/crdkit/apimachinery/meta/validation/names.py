@@ -58,6 +58,8 @@ def _byte_length(value: str) -> int:
 
 def dns1123_label(value: str) -> list[str]:
     """Return error messages unless a value is an RFC 1123 DNS label, as a namespace name must be."""
+    if len(value) <= LABEL_LIMIT and _is_label_1123(value):
+        return []
     errors = [_too_long(LABEL_LIMIT)] if _byte_length(value) > LABEL_LIMIT else []
     if not _is_label_1123(value):
         if _is_subdomain_1123(value):
@@ -145,6 +147,8 @@ def label_key(value: str, kube: KubeVersion) -> list[str]:
 
 def label_value(value: str, kube: KubeVersion) -> list[str]:
     """Return error messages unless a string is a valid label value."""
+    if len(value) <= LABEL_LIMIT and _is_value(value):
+        return []
     errors = [_too_long(LABEL_LIMIT, _length_unit(kube))] if _byte_length(value) > LABEL_LIMIT else []
     if not _is_value(value):
         rule = f"a valid label must be an empty string or {_LABEL_CHARACTERS}"

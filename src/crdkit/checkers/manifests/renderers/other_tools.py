@@ -110,7 +110,9 @@ def with_test_data_assumption(tree: Tree, build: Build) -> Build:
 
 def _template_inputs(tree: Tree, path: Path, content: bytes) -> Iterator[_Inputs]:
     """Yield a file with the name of its tool, if it is a helmfile or a template of an Ansible role."""
-    if (b"chart:" in content or b"helmfile" in content or "helmfile" in str(path)) and _HELMFILE.search(content):
+    # The pattern alone would be tried at every byte.
+    has_list = (b"releases:" in content or b"helmfiles:" in content) and _HELMFILE.search(content)
+    if has_list and (b"chart:" in content or b"helmfile" in content or "helmfile" in str(path)):
         tree.coverage.unrendered.append(Unrendered(tree.name(path), "helmfile", _HELMFILE_CAUSE))
         yield _Inputs("helmfile", _unless_mixed(tree, path))
     elif any(map(_is_ansible_templates, path.parents)) and _TEMPLATE.search(content):

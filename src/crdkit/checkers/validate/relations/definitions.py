@@ -1,14 +1,14 @@
 """Finds the objects that are defined twice, and the custom resources that are installed before their CRDs."""
 
 from collections.abc import Iterator, Sequence
+from functools import cache
 from pathlib import PurePath
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.checkers.manifests import exclusions
-from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import defined_kind, is_crd
-from crdkit.checkers.manifests.origin import NO_OVERLAY, Tool
+from crdkit.checkers.manifests.origin import NO_OVERLAY, Origin, Tool
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate import updates
 from crdkit.checkers.validate.assumptions import relation_finding
@@ -23,6 +23,7 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
     is a cluster of its own, unless ``is_one_cluster`` is set.
     """
     seen: dict[object, Step] = {}
+    applied_with = cache(_applied_with)
     for step in steps:
         document = step.document
         # The user cannot correct a duplicate in the base revision. An ordinary object that already exists, or that Helm
@@ -30,7 +31,7 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
         if document.is_in_base or (not step.is_context and (step.role is Role.EXISTING or document.is_create_only)):
             continue
         overlay = NO_OVERLAY if is_one_cluster else step.overlay
-        unit = "" if step.is_context else _applied_with(document)
+        unit = "" if step.is_context else applied_with(document.file, document.origin)
         scope = step.key, step.role, overlay, unit
         previous = seen.get(scope)
         seen[scope] = step
@@ -43,16 +44,16 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
             yield step.finding(ROOT, f"{message}; the last definition is used")
 
 
-def _applied_with(document: Document) -> str:
+def _applied_with(file: str, origin: Origin) -> str:
     """Return a name that the manifests which are applied together share: their rendering, or else their directory.
 
     Each stream stands alone, and so does each file in a directory such as ``examples`` or ``tests``.
     """
-    if document.origin.is_stream:
-        return document.file
-    if document.origin.label:
-        return document.origin.label
-    return document.file if exclusions.test_directory(document.file) else str(PurePath(document.file).parent)
+    if origin.is_stream:
+        return file
+    if origin.label:
+        return origin.label
+    return file if exclusions.test_directory(file) else str(PurePath(file).parent)
 
 
 def installed_too_early(steps: Sequence[Step], checked: Sequence[Step]) -> Iterator[Finding]:

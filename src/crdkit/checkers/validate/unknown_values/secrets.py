@@ -39,7 +39,7 @@ def hidden_values(document: Document) -> dict[FieldPath, list[str]]:
     Ciphertext counts only if something will decrypt it: in an encrypted manifest, or in the values of a chart.
     """
     manifest = document.value
-    encoded = json.encode(manifest)
+    encoded = json.encode_without_floats(manifest)  # The spelling of numbers does not matter here.
     if not any(sign in encoded for sign in _SIGNS):
         return {}
     is_decrypted = is_encrypted(manifest) or any("sops" in values.value for values in document.values)
