@@ -344,7 +344,8 @@ def test_output_does_not_depend_on_the_number_of_processes() -> None:
     objects += [crontab(f"a{number % 300}", replicas=number % 7) for number in range(450)]
     objects += [obj("ConfigMap", "aB"[number % 50 == 0] + str(number)) for number in range(250)]
     write({"all.yaml": "".join(f"---\n# a\n{json.dumps(value)}\n" for value in objects)})
-    command = [sys.executable, "-m", "crdkit", "validate", "all.yaml", "-o", "junit", "--jobs"]
+    code = "from crdkit.checkers.validate import batches; batches._MIN_BATCH = 200; import crdkit.__main__"
+    command = [sys.executable, "-c", code, "validate", "all.yaml", "-o", "junit", "--jobs"]
     one, three = (subprocess.run([*command, jobs], capture_output=True, check=False).stdout for jobs in "13")
     assert one == three
     assert b'tests="703" failures="71"' in one

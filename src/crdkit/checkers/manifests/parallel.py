@@ -16,8 +16,9 @@ from crdkit.checkers.sandbox import processes
 from crdkit.system import SYSTEM
 
 _BATCHES_PER_JOB: Final = 16
-_SAMPLE_SECONDS: Final = 0.1
-_WORTH_FORKING_SECONDS: Final = 0.25
+_SAMPLE_SECONDS: Final = 0.3
+"""The first tasks import modules and fill caches. A shorter sample would take that for the cost of every task."""
+_WORTH_FORKING_SECONDS: Final = 0.5
 _inherited: list[Callable[[], Any]] = []
 """In a worker process, the tasks of its parent."""
 

@@ -14,7 +14,7 @@ from crdkit.checkers.manifests.identity import defined_kind, is_crd
 from crdkit.checkers.validate.overlays import Contents
 from crdkit.checkers.validate.plan import Role, Stage, Step, in_order
 
-_MIN_BATCH: Final = 500
+_MIN_BATCH: Final = 1000
 """The number of objects that is worth starting a process and a cluster for.
 
 The three numbers here are rough, and affect only the speed. The findings do not depend on the batches.
@@ -36,9 +36,7 @@ def divide(clusters: Sequence[Contents], jobs: int) -> list[list[Step]]:
     for contents in clusters:
         parts = _parts(contents.checked, size) if jobs > 1 else [contents.checked]
         batches += [in_order([*part, *_needed(part, contents)]) for part in parts]
-    if (
-        jobs > 1
-    ):  # The objects are independent then. Those of one kind run the same code, which stays in the CPU's cache.
+    if jobs > 1:  # The objects are then independent. It is faster to run the code for one kind many times in a row.
         batches = [sorted(batch, key=_ordinary_kind) for batch in batches]
     return sorted(batches, key=lambda batch: -_weight(batch))
 

@@ -42,12 +42,13 @@ _TAG: Final = r"![\w;/?:@&=+$.!~*()%-]*+[,\[\]][\w;/?:@&=+$.!~*()%,\[\]-]*+"
 _QUOTED_KEY: Final = r"""(?:"[^"\\\ufeff\n]*+"|'[^'\\\ufeff\n]*+')[ \t]*+:"""
 _TAG_WITH_INDICATOR: Final = re.compile(r"!(?<![^\s\[{,:]!)[\w;/?:@&=+$.!~*()%-]{0,64}+[,\[\]]")
 _TO_MASK: Final = re.compile(
-    rf"""(?P<before>(?:[\[{{,](?:\s*+{_QUOTED_KEY})?|:\s|(?<!\S)[?-]\s)\s*+(?:&[\w-]++[ \t]++)?)(?P<tag>{_TAG})
+    rf"""(?=[\[{{,:?\\\ufeff-]|(?<!\s)[ \t])  # No branch can start anywhere else, and saying so halves the time.
+    (?:(?P<before>(?:[\[{{,](?:\s*+{_QUOTED_KEY})?|:\s|(?<!\S)[?-]\s)\s*+(?:&[\w-]++[ \t]++)?)(?P<tag>{_TAG})
     | \\\\                                # An escaped backslash escapes nothing.
     | \\(?=')
     | \ufeff
     # A colon that does not continue an unquoted scalar separates a key from its value.
-    | (?<![\s\x85\u2028\u2029"'\[\]{{}},])(?P<space>(?<![?:])[ \t]++)?:(?=[,?\[\]{{}}])
+    | (?<![\s\x85\u2028\u2029"'\[\]{{}},])(?P<space>(?<![?:])[ \t]++)?:(?=[,?\[\]{{}}]))
     """,
     re.VERBOSE | re.ASCII,
 )

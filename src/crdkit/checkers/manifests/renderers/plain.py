@@ -30,7 +30,8 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 _SECOND_FIELD: Final = re.compile(rb"apiVersion|^metadata:", re.MULTILINE)
 """A second sign of an object, since other files, such as ``.vscode/tasks.json``, often have a ``kind`` too."""
-_YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
+_YTT_FILE: Final = re.compile(rb"#@(?<![^\n]#@)(?: load\(|data/values|overlay/)")
+"""Matches at the start of a line. A pattern that starts with plain text is found much faster than one with ``^``."""
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
