@@ -5,6 +5,7 @@ import sys
 from collections.abc import Sequence
 from importlib.machinery import ModuleSpec
 from types import ModuleType
+from typing import Any
 
 import pytest
 
@@ -27,10 +28,9 @@ class _WithoutRewriting:
         return next(filter(None, (finder.find_spec(name, path, target) for finder in finders)), None)
 
 
-for _position, _finder in enumerate(sys.meta_path):
-    if _finder is __spec__.loader:  # The hook has loaded this module, unless rewriting is off.
-        sys.meta_path.insert(_position, _WithoutRewriting(_finder))
-        break
+_hook: Any = __spec__.loader  # The hook has loaded this module, unless rewriting is off.
+if _hook in sys.meta_path:
+    sys.meta_path.insert(sys.meta_path.index(_hook), _WithoutRewriting(_hook))
 
 if hasattr(pytest, "StashKey") and "wrapper" in inspect.signature(pytest.hookimpl).parameters:
     pytest_plugins = ["crdkit.testing.plugin"]
