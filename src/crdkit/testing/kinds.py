@@ -3,6 +3,7 @@
 from typing import NamedTuple
 from urllib.parse import quote
 
+from crdkit.apiextensions.crd.model import Names
 from crdkit.apimachinery.meta.status import failure
 from crdkit.apimachinery.scheme.kinds import BuiltinKind
 from crdkit.apiserver.discovery.catalog import APIResource, build_catalog
@@ -31,13 +32,17 @@ class RESTMapping(NamedTuple):
     def has_name(self, qualified_name: str) -> bool:
         """Return whether a kubectl-style name, such as ``deploy`` or ``deployments.v1.apps``, means this resource."""
         name, _, qualifier = qualified_name.lower().partition(".")
-        names = (self.resource.kind.lower(), self.resource.plural, self.resource.singular, *self.resource.short_names)
-        return name in names and qualifier in ("", self.group, f"{self.version}.{self.group}".rstrip("."))
+        qualifiers = ("", self.group, f"{self.version}.{self.group}".rstrip("."))
+        return _is_called(self.resource, name) and qualifier in qualifiers
+
+
+def _is_called(names: APIResource | Names, name: str) -> bool:
+    return name in (names.kind.lower(), names.plural, names.singular) or name in names.short_names
 
 
 def is_known(registry: Registry, name: str) -> bool:
     """Return whether a name that kubectl accepts means at least one resource."""
-    return any(mapping.has_name(name) for mapping in _mappings(registry))
+    return any(mapping.has_name(name) for mapping in _mappings(registry, name))
 
 
 def by_name(registry: Registry, name: str) -> RESTMapping:
@@ -45,7 +50,7 @@ def by_name(registry: Registry, name: str) -> RESTMapping:
 
     A built-in resource takes precedence over a CRD. Raises `Rejected` if the name is unknown or ambiguous.
     """
-    matches = [mapping for mapping in _mappings(registry) if mapping.has_name(name)]
+    matches = [mapping for mapping in _mappings(registry, name) if mapping.has_name(name)]
     if not matches:
         raise Rejected(failure(400, "BadRequest", f'the server doesn\'t have a resource type "{name}"'))
     choices = sorted({f"{mapping.resource.plural}.{mapping.group}" for mapping in matches})
@@ -56,19 +61,20 @@ def by_name(registry: Registry, name: str) -> RESTMapping:
 
 def by_kind(registry: Registry, api_version: str, kind: str) -> RESTMapping:
     """Return the resource that stores objects of this apiVersion and kind. Raises `Rejected`."""
-    served = {mapping.api_version: mapping for mapping in _mappings(registry) if mapping.resource.kind == kind}
+    served = {mapping.api_version: mapping for mapping in _mappings(registry, kind) if mapping.resource.kind == kind}
     if api_version not in served:
         hint = f"it is served as {', '.join(served)}" if served else "apply its CRD first"
         raise Rejected(failure(400, "BadRequest", f'no matches for kind "{kind}" in version "{api_version}": {hint}'))
     return served[api_version]
 
 
-def _mappings(registry: Registry) -> list[RESTMapping]:
+def _mappings(registry: Registry, name: str) -> list[RESTMapping]:
+    """Return the served resources, without the CRDs that a name cannot mean. Listing all of them would be slow."""
+    name = name.lower().partition(".")[0]
+    crds = [crd for crd in registry.crds.all() if _is_called(crd.names, name)]
     return [
         RESTMapping(group, version, resource)
-        for group, versions in build_catalog(
-            registry.kinds(), registry.crds.all(), registry.remote_apis.listed()
-        ).items()
+        for group, versions in build_catalog(registry.kinds(), crds, registry.remote_apis.listed()).items()
         for version, resources in versions.items()
         for resource in resources
     ]

@@ -162,10 +162,8 @@ class Registry:
             if builtin.kind == kind and builtin.api_version == api_version:
                 return self.resource_of(builtin)
         group, _, version = api_version.rpartition("/")
-        for crd in self.crds.served():
-            if crd.group == group and crd.names.kind == kind and crd.established:
-                return self.crds.resource(group, version, crd.names.plural)
-        return None
+        crds = [crd for crd in self.crds.all() if crd.group == group and crd.names.kind == kind and crd.established]
+        return self.crds.resource(group, version, min(crds, key=lambda crd: crd.name).names.plural) if crds else None
 
     def resolve_kind(self, api_version: str, kind: str) -> ResourceInfo | None:
         """Describe the resource for a kind, or return None. As in client-go, the kind may be in lower case."""
