@@ -1,6 +1,7 @@
 """The types that lint rules are built from, and the facts about a schema node that several rules need."""
 
 from collections.abc import Callable, Iterator
+from functools import lru_cache
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
@@ -60,6 +61,7 @@ class Rules[Checked](list[LintRule[Checked]]):
         return add
 
 
+@lru_cache(maxsize=1)  # Several rules walk the same version in turn.
 def root(version: CRDVersion) -> Node:
     """Return the root node of a version's schema."""
     return Node(structural.build(version.schema), version.crd.kube, source=version.schema)
