@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import ABSENT
-from crdkit.checkers.comparison import compare, compare_resources, removed_fields
+from crdkit.checkers.comparison import compare, compare_resources, only_adds, removed_fields
 from crdkit.checkers.samples.sampler import Sampler
 from tests.support.checkers.conversions import QUANTITY
 from tests.support.checkers.crds import load_crd
@@ -140,3 +140,19 @@ def test_the_order_of_inner_sets_does_not_pair_the_items():
     before = [{"name": "pods", "verbs": forward}, {"name": "jobs", "verbs": backward}]
     after = [{"name": "pods", "verbs": backward}, {"name": "jobs", "verbs": forward}]
     assert differences(schema, before, after) == [("EQUIVALENT", "spec.x[*].verbs")] * 2
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "expected"),
+    [
+        ({"a": [{"b": 1}]}, {"a": [{"b": 1, "c": 2}, {"d": 3}], "e": 4}, True),
+        ({"a": {}, "b": 0, "c": None, "d": 1}, {"d": 1}, True),
+        ({"a": [{"b": 1, "c": 2}]}, {"a": [{"b": 1}]}, False),
+        ({"a": [1, 2]}, {"a": [1]}, False),
+        ({"a": [1, 2]}, {"a": [2, 1]}, False),
+        ({"a": {"b": False}}, {}, False),
+        ({"a": "1000m"}, {"a": "1"}, False),
+    ],
+)
+def test_only_adds(before, after, expected: bool) -> None:
+    assert only_adds(before, after) is expected

@@ -136,6 +136,16 @@ def test_top_level_help_imports_no_command() -> None:
     assert "crdkit.cli.commands" not in output
 
 
+@pytest.mark.slow
+def test_validating_a_built_in_object_imports_nothing_for_other_inputs() -> None:
+    code = "import sys, atexit; atexit.register(lambda: print(*sys.modules)); import crdkit.__main__"
+    manifest = '{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}'
+    command = [sys.executable, "-c", code, "validate", "-"]
+    output = subprocess.run(command, input=manifest, capture_output=True, text=True, check=True).stdout
+    heavy = ("crdkit.cel", "crdkit.checkers.dry_run.crd", "crdkit.checkers.manifests.renderers.programs", "re2")
+    assert not {*heavy, "cryptography", "httpx2", "uvicorn"} & set(output.split())
+
+
 @pytest.mark.parametrize("name", ["", *SUBCOMMANDS, *LEAVES])
 def test_short_help_fits_on_one_screen(name: str) -> None:
     output = CliRunner().invoke(main, [*name.split(), "-h"], terminal_width=78).output

@@ -30,8 +30,7 @@ from crdkit.checkers.manifests.files import without_revision
 from crdkit.checkers.manifests.identity import is_crd
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Overlay
-from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS
-from crdkit.checkers.manifests.tree import RENDERING_FAILED, RenderedChart
+from crdkit.checkers.manifests.tree import RENDERING_FAILED, UPGRADE_FAILS, RenderedChart
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 FAILURES: Final = (Reason.NOT_COMPARED, Reason.NO_SUBMODULE)

@@ -21,6 +21,8 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 _PIECE_BYTES: Final = 64 << 10
 RENDERING_FAILED: Final = "rendering failed"
 """The `Unchecked.detail` for the files of a failed build."""
+UPGRADE_FAILS: Final = "what an upgrade renders"
+"""The ``detail`` of the `Unchecked` for a chart that fails to render as an upgrade of its installed CRDs."""
 
 
 class CrdLookup(Protocol):

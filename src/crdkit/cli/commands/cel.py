@@ -17,7 +17,6 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.errors import CelError, EvaluationError
 from crdkit.checkers.cel_terms import parse_term, subterms
-from crdkit.checkers.dry_run.crd import read_single_crd
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.report import escaping
 from crdkit.checkers.rules import expressions
@@ -145,6 +144,8 @@ def _read_variables(  # noqa: PLR0913 (one parameter per option)
 
 def _read_field(file: str, path: FieldPath, version: str | None, kube: KubeVersion) -> tuple[SchemaField, str]:
     """Read the CRD in ``file``, and return the schema of its field at ``path`` and its ``spec.names.kind``."""
+    from crdkit.checkers.dry_run.crd import read_single_crd  # noqa: PLC0415 (start-up time)
+
     try:
         manifest = read_single_crd(Path(file))
     except OSError as error:

@@ -28,11 +28,9 @@ from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, M
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
 from crdkit.checkers.manifests.renderers.helm.template import Command, Values
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import UPGRADE_FAILS, Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
-UPGRADE_FAILS: Final = "what an upgrade renders"
-"""The ``detail`` of the `Unchecked` for a chart that fails to render as an upgrade of its installed CRDs."""
 _UPGRADE: Final = re.compile(rb"\.Release\.(?:IsUpgrade|IsInstall|Revision)\b")
 _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
 
