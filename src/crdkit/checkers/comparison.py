@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.embedded import with_resource_fields
-from crdkit.apiextensions.schema.patterns import compile_pattern
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
 from crdkit.apimachinery.gocompat import duration, json, rfc3339
 from crdkit.apimachinery.meta import paths
@@ -106,6 +105,20 @@ def means_the_same(before: Json, after: Json, schema: Structural | None = None) 
 def removed_fields(before: Json, after: Json) -> list[FieldPath]:
     """Return the outermost fields of ``before`` that ``after`` lacks, even if they are empty."""
     return [difference.path for difference in compare(before, after) if difference.after is ABSENT]
+
+
+def only_adds(before: Json, after: Json) -> bool:
+    """Return whether ``after`` has all of ``before`` in the same place, apart from empty and zero values.
+
+    Then `compare` would find nothing that is lost. This is many times faster, since it neither pairs nor classifies.
+    """
+    if not before or before == after:
+        return True
+    if isinstance(before, dict) and isinstance(after, dict):
+        return all(map(only_adds, before.values(), map(after.get, before)))
+    if isinstance(before, list) and isinstance(after, list):
+        return len(before) <= len(after) and all(map(only_adds, before, after))
+    return False
 
 
 def _inner(pair: Difference, step: PathStep, before: Json, after: Json) -> Difference:
@@ -208,6 +221,8 @@ def _compare_lists(pair: Difference) -> Iterator[Difference]:
 
 def _in_original_order(pair: Difference) -> list[Json]:
     """Return the items of the second list in the order of the first if they are the same, or can be recognized."""
+    if len(pair.after) == 1:
+        return list(pair.after)
     identities = [_identity(pair.schema, item) for item in pair.before]
     if sorted(identities) != sorted(_identity(pair.schema, item) for item in pair.after):
         return list(pair.after) if pair.schema.list_map_keys else _paired_by_content(pair.before, pair.after)
@@ -314,5 +329,7 @@ def _quantity(value: Json) -> Quantity | None:
 
 def _holds_quantity(schema: Structural) -> bool:
     """Return whether a field's pattern is one for quantities, such as the one that controller-gen writes."""
+    from crdkit.apiextensions.schema.patterns import compile_pattern  # noqa: PLC0415 (start-up time)
+
     matches = compile_pattern(schema.pattern).matches
     return bool(matches("1") and matches("1Gi") and not matches("1text"))

@@ -11,9 +11,8 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.kinds import known_kinds
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult, error_at
-from crdkit.checkers.manifests.identity import GroupKind, builtin_groups, group_kind
+from crdkit.checkers.manifests.identity import GroupKind, builtin_groups, group_kind, is_crd
 
 _VERSION: Final = re.compile(r"/v(\d{1,9})(?:(alpha|beta)(\d{1,9}))?$")
 type KnownKinds = Mapping[GroupKind, Sequence[str]]
@@ -52,8 +51,7 @@ def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[FieldPath, str] 
 
 def is_newer(obj: JsonObject, api_versions: Sequence[str]) -> bool:
     """Return whether an object's version is later than all ``api_versions``, as ``v2alpha1`` is later than ``v1``."""
-    own = _release_order(string_at(obj, "apiVersion"))
-    if own is None or not api_versions:
+    if not api_versions or (own := _release_order(string_at(obj, "apiVersion"))) is None:
         return False
     others = [_release_order(api_version) for api_version in api_versions]
     return all(other is not None and own > other for other in others)

@@ -13,11 +13,10 @@ from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
-from crdkit.checkers.comparison import Difference, compare
+from crdkit.checkers.comparison import Difference, compare, only_adds
 from crdkit.checkers.dry_run.cluster import TargetCluster, start_cluster
-from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
-from crdkit.checkers.manifests.identity import builtin_groups
+from crdkit.checkers.manifests.identity import builtin_groups, is_crd
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.validate.plan import Step
 
@@ -128,6 +127,8 @@ def _faulty_fields(manifest: JsonObject, result: ValidationResult) -> dict[Field
     if result.object is None:
         return {error.path: error.field for error in result.errors if error.field and result.code == 422}
     content = {name: value for name, value in manifest.items() if name not in _NOT_STORED_AS_SENT}
+    if only_adds(content, result.object):
+        return {}
     dropped = [difference.path for difference in compare(content, result.object) if _is_dropped(difference)]
     return {path: format_path(path) for path in dropped if path not in result.unknown_paths}
 
