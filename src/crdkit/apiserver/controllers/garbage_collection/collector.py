@@ -108,7 +108,9 @@ class GarbageCollector(Controller):
         key = event.key
         if key.startswith(EVENT.prefix):  # Kubernetes does not collect Events either
             return
+        text = event.value
         if key.startswith(CUSTOM_RESOURCE_DEFINITION.prefix):
+            text = text[: text.find(b',"spec":{')]  # The schemas are long, and often mention these fields.
             group = key.removeprefix(CUSTOM_RESOURCE_DEFINITION.prefix).partition(".")[2]
             self.queue.add(*self._waitlist.take(group))
         if event.kind is EventKind.DELETE:
@@ -116,7 +118,7 @@ class GarbageCollector(Controller):
                 uid = decode_metadata(event.previous.value).get("uid", "")
                 types = self._kinds.types_at(key) if self._index.summary(uid).some else frozenset()
                 self._queue_affected(key, self._index.remove(key, uid, types))
-        elif b'"ownerReferences"' in event.value or b'"deletionTimestamp"' in event.value or self._index.tracks(key):
+        elif b'"ownerReferences"' in text or b'"deletionTimestamp"' in text or self._index.tracks(key):
             self._queue_affected(key, self._index.put(key, decode_metadata(event.value)))
         if not self._index.tracks(key):
             self._waitlist.remove(key)

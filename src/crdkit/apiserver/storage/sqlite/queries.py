@@ -5,18 +5,17 @@ is not newer than N. Each row's ``previous`` column has the revision of the row 
 which tells compaction which rows to delete.
 """
 
-import gc
 import sqlite3
 import time
 import zlib
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from itertools import chain
 from operator import attrgetter
 from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.garbage import paused_garbage_collection
 from crdkit.apiserver.storage.errors import Corrupted, StorageError, UnknownFormat
 from crdkit.apiserver.storage.keys import prefix_end
 from crdkit.apiserver.storage.types import (
@@ -218,23 +217,11 @@ def read(connection: sqlite3.Connection, prefix: str, at: Revision | None, after
     """
     revision = _read_revision(connection, at)
     bounds = (prefix, after, prefix_end(prefix), revision)
-    with _gc_paused():
+    with paused_garbage_collection():
         entries = [_verified(*row) for row in connection.execute(_READ, (*bounds, limit or -1))]
     entries.sort(key=_key)
     remaining = _count(connection, bounds) - len(entries) if limit and len(entries) == limit else 0
     return Page(entries, revision, more=remaining > 0, remaining=remaining)
-
-
-@contextmanager
-def _gc_paused() -> Iterator[None]:
-    """Disable Python's garbage collector inside the block, which cuts the time to load a large database by a third."""
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()
 
 
 def _count(connection: sqlite3.Connection, bounds: tuple[str, str, str, Revision]) -> int:
