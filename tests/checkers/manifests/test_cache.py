@@ -9,10 +9,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests import documents, loading
 from crdkit.checkers.manifests.cache import Cache, CacheEntry, Rendered
+from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.sandbox import processes
 from crdkit.checkers.sandbox.processes import Command
@@ -247,3 +249,27 @@ def test_a_large_document_is_read_from_the_cache_as_it_was_parsed() -> None:
     text = b"a: 1.5\nb: 18446744073709551615\na: [null, true]\nc: " + b"x" * 10_000
     assert Cache().read_yaml(text) == Cache().read_yaml(text) == documents.read_yaml(text)
     assert Cache().read_yaml(text + b"y") == documents.read_yaml(text + b"y")
+
+
+def test_outside_validation_only_crds_are_stored() -> None:
+    crd = make_crd() | {"metadata": {"name": "a", "annotations": {"a": "x" * 10_000}}}
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "stringData": {"a": "hunter2-hunter2"}}
+    secret["metadata"]["annotations"] = {"a": "CustomResourceDefinition" * 500}
+    objects = [crd, secret, {"apiVersion": "v1", "kind": "List", "items": [crd, secret]}]
+    write({"all.yaml": "\n---\n".join(map(yaml.safe_dump, objects))})
+    first, second = (
+        [item.value for item in documents.objects(loading.load(["all.yaml"], ReadOptions()).inputs)] for _ in "ab"
+    )
+    assert first == second == [crd, secret] * 2
+    (stored,) = [path.read_bytes() for path in (Cache().root / "results").iterdir() if path.name != "last-cleanup"]
+    assert b"hunter2" not in stored
+
+
+def test_the_least_recently_used_results_go_when_the_cache_is_full(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.checkers.manifests.cache.MAX_RESULT_BYTES", 2500)
+    monkeypatch.setattr("crdkit.checkers.manifests.cache._CLEANUP_SECONDS", -1)
+    entries = [Cache().entry(b"%d" % number) for number in range(4)]
+    for age, entry in zip((40, 30, 20, 10), entries, strict=True):
+        entry.write(Rendered(b"x" * 1000))
+        os.utime(entry.path, (0, time.time() - age))
+    assert [entry.read() is not None for entry in entries] == [False, False, True, True]

@@ -10,15 +10,19 @@ import time
 from collections.abc import Iterable
 from functools import cache
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, cast
 
 from crdkit.apiserver.directories import NoHomeDirectory, default_cache_directory
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.identity import is_crd
 from crdkit.system import SYSTEM, own_files
 
 _DAY_SECONDS: Final = 24 * 60 * 60
-_MIN_YAML_BYTES: Final = 8 << 10
+MIN_YAML_BYTES: Final = 8 << 10
+MAX_RESULT_BYTES: Final = 512 << 20
+"""The size to which the stored results are cut, every `_CLEANUP_SECONDS` while new ones are written."""
+_CLEANUP_SECONDS: Final = 60
 _UNUSED_SECONDS: Final = 14 * _DAY_SECONDS
 """How long a rendering is kept after its last use."""
 
@@ -81,14 +85,20 @@ class Cache:
         """Return the entry for a result. ``key`` must include every input that the result depends on."""
         return CacheEntry(self.path("results", *key))
 
-    def read_yaml(self, text: bytes) -> documents.ParsedYaml:
-        """Parse a document as `documents.read_yaml` does. A large one, such as a CRD, is parsed only once."""
-        if len(text) < _MIN_YAML_BYTES:
+    def read_yaml(self, text: bytes, *, only_crds: bool = False) -> documents.ParsedYaml:
+        """Parse a document as `documents.read_yaml` does. A large one, such as a CRD, is parsed only once.
+
+        With ``only_crds``, no other document is stored, since it could be a Secret.
+        """
+        if len(text) < MIN_YAML_BYTES:
             return documents.read_yaml(text)
         entry = self.entry(installation(), text)
-        stored = entry.read() or entry.write(Rendered(marshal.dumps(documents.read_yaml(text))))
-        result: documents.ParsedYaml = marshal.loads(stored.output)  # noqa: S302 (only the user can write the cache)
-        return result
+        if stored := entry.read():
+            return cast("documents.ParsedYaml", marshal.loads(stored.output))  # noqa: S302 (only the user can write it)
+        parsed = documents.read_yaml(text)
+        if not only_crds or (isinstance(parsed[0], dict) and is_crd(parsed[0])):
+            entry.write(Rendered(marshal.dumps(parsed)))
+        return parsed
 
     def download(self, url: str, *, missing_ok: bool = False) -> bytes:
         """Return the content at a URL, which is downloaded at most once a day. With ``missing_ok``, 404 means empty.
@@ -184,12 +194,14 @@ def _age(path: Path) -> float:
 
 
 def _remove_unused(directory: Path) -> None:
-    """Delete the entries that have not been used for a long time. This runs at most once a day."""
+    """Delete the entries that have not been used for a long time, and the least recently used that are too many."""
     marker = directory / "last-cleanup"
     with contextlib.suppress(OSError):  # Another process may be doing the same.
-        if marker.exists() and _age(marker) < _DAY_SECONDS:
+        if marker.exists() and _age(marker) < _CLEANUP_SECONDS:
             return
         marker.touch()
-        for entry in directory.iterdir():
-            if _age(entry) > _UNUSED_SECONDS:
+        size = 0
+        for entry in sorted(directory.iterdir(), key=_age):
+            size += entry.stat().st_size
+            if size > MAX_RESULT_BYTES or _age(entry) > _UNUSED_SECONDS:
                 entry.unlink()

@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any, Concatenate, Final, NamedTuple, Protocol
 
 from crdkit.checkers.manifests import documents, files, parallel
-from crdkit.checkers.manifests.cache import Cache
+from crdkit.checkers.manifests.cache import MIN_YAML_BYTES, Cache
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
-from crdkit.checkers.manifests.identity import display_name
+from crdkit.checkers.manifests.identity import CRD_KIND, display_name
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.report.progress import Progress
@@ -151,7 +151,8 @@ class Tree:
     def read(self, path: Path) -> list[Input]:
         """Return the documents and parse errors in a file. Raises `NoInput` if it is unreadable."""
         if path not in self._parsed:
-            self._parsed[path] = documents.parse_text(self.content(path), self.report_name(path), 1, self._read_yaml)
+            text = self.content(path)
+            self._parsed[path] = documents.parse_text(text, self.report_name(path), 1, self._yaml_reader(text))
         return self._parsed[path]
 
     def read_all(self, paths: Sequence[Path]) -> None:
@@ -164,16 +165,19 @@ class Tree:
         ]
         self.progress.begin("Reading", len(pieces))
         tasks = [
-            partial(documents.parse_text, data, self.report_name(path), line, self._read_yaml)
+            partial(documents.parse_text, data, self.report_name(path), line, self._yaml_reader(data))
             for path, (data, line) in pieces
         ]
         for (path, _), inputs in zip(pieces, parallel.run_all(tasks, self.options.jobs, self.progress), strict=True):
             self._parsed.setdefault(path, []).extend(inputs)
 
-    @property
-    def _read_yaml(self) -> documents.YamlReader:
-        """The YAML parser. Only validation caches its results, so that the pytest fixture leaves no files behind."""
-        return self.cache.read_yaml if self.options.is_validation else documents.read_yaml
+    def _yaml_reader(self, text: bytes) -> documents.YamlReader:
+        """Return the parser for a text. Validation caches each large document, and all else only large CRDs."""
+        if self.options.is_validation:
+            return self.cache.read_yaml
+        if len(text) >= MIN_YAML_BYTES and CRD_KIND.encode() in text:
+            return partial(self.cache.read_yaml, only_crds=True)
+        return documents.read_yaml
 
     def report_name(self, path: Path) -> str:
         """Return the `name` of a file, or ``<stdin>`` for standard input."""
