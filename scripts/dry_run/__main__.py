@@ -10,8 +10,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.sources import read_source
+from crdkit.checkers.manifests.find.sources import read_source
+from crdkit.checkers.manifests.parse import documents
 from scripts.control_plane.processes import control_plane
 from scripts.differential.servers import RELEASE
 from scripts.dry_run.comparison import Comparison

@@ -6,7 +6,7 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.checkers.lines import line_of, schema_path
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.parse import documents
 
 TEXT = b"""kind: A
 metadata:

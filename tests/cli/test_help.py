@@ -142,7 +142,7 @@ def test_validating_a_built_in_object_imports_nothing_for_other_inputs() -> None
     manifest = '{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}'
     command = [sys.executable, "-c", code, "validate", "-"]
     output = subprocess.run(command, input=manifest, capture_output=True, text=True, check=True).stdout
-    heavy = ("crdkit.cel", "crdkit.checkers.dry_run.crd", "crdkit.checkers.manifests.renderers.programs", "re2")
+    heavy = ("crdkit.cel", "crdkit.checkers.dry_run.crd", "crdkit.checkers.manifests.render.programs", "re2")
     assert not {*heavy, "cryptography", "httpx2", "uvicorn"} & set(output.split())
 
 

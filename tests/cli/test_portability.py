@@ -15,7 +15,7 @@ import pytest
 from click.testing import CliRunner
 
 from crdkit.apiserver.http import sockets
-from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests.find import files
 from crdkit.checkers.report import formats
 from crdkit.cli.main import main
 from crdkit.system.windows import Windows

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests.documents import Input, parse
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.parse.documents import Input, parse
+from crdkit.checkers.manifests.parse.origin import Tool
 from crdkit.checkers.report.progress import NO_PROGRESS
 from crdkit.console.installation import Installation
 from crdkit.console.watched_files import WatchedFiles

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.sources import read_source
+from crdkit.checkers.manifests.find.sources import read_source
+from crdkit.checkers.manifests.parse import documents
 from scripts.control_plane.processes import control_plane
 from scripts.differential.servers import IS_AVAILABLE, RELEASE
 from scripts.dry_run.comparison import Comparison

@@ -14,9 +14,10 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run import kubectl_apply
-from crdkit.checkers.manifests import documents, hooks, identity, options
-from crdkit.checkers.manifests.documents import Document, Input, NoInput
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests import options
+from crdkit.checkers.manifests.parse import documents, hooks, identity
+from crdkit.checkers.manifests.parse.documents import Document, Input, NoInput
+from crdkit.checkers.manifests.parse.origin import Tool
 from crdkit.checkers.report import escaping
 
 if TYPE_CHECKING:

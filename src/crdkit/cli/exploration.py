@@ -11,8 +11,8 @@ import click
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse.identity import object_key
 from crdkit.cli import inputs, options, reporting
 from crdkit.explore.explorer import Explorer, Jobs
 from crdkit.explore.report import text

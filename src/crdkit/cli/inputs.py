@@ -9,9 +9,9 @@ import click
 from click.core import ParameterSource
 
 from crdkit.checkers.manifests import loading
-from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions, Sandbox
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.parse.documents import NoInput
+from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.sandbox import access
 from crdkit.cli import config, options, reporting

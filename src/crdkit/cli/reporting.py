@@ -14,8 +14,9 @@ import click
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.trace import secrets
 from crdkit.checkers import limits
-from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.find import files
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report import baseline, escaping, formats
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress

@@ -11,9 +11,9 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.lint import linter
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input
-from crdkit.checkers.manifests.identity import is_crd
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import Document, DocumentError, Input
+from crdkit.checkers.manifests.parse.identity import is_crd
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.formats import finding_json
 from crdkit.checkers.responses.crds import check_crds

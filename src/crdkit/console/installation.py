@@ -16,9 +16,9 @@ from crdkit.checkers.dry_run.cluster import TargetCluster
 from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, Input, objects
-from crdkit.checkers.manifests.identity import ObjectKey, display_name, object_key
-from crdkit.checkers.manifests.origin import PLAIN, Origin
+from crdkit.checkers.manifests.parse.documents import Document, Input, objects
+from crdkit.checkers.manifests.parse.identity import ObjectKey, display_name, object_key
+from crdkit.checkers.manifests.parse.origin import PLAIN, Origin
 from crdkit.checkers.public import hook_events, is_stored
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.validate.applier import Applier

@@ -12,7 +12,7 @@ from crdkit.checkers.comparison import compare, removed_fields
 from crdkit.checkers.dry_run.crd import InternalCRD, NeedsWebhook
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, DocumentError
+from crdkit.checkers.manifests.parse.documents import Document, DocumentError
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.formats import finding_json
 from crdkit.checkers.responses.results import parse_finding, result_findings

@@ -17,8 +17,8 @@ from crdkit.apiserver.http import sockets
 from crdkit.apiserver.http.listener import Listener
 from crdkit.apiserver.run import Address, Server
 from crdkit.apiserver.settings import LOOPBACK
-from crdkit.checkers.manifests.documents import Document, NoInput
-from crdkit.checkers.manifests.identity import is_crd
+from crdkit.checkers.manifests.parse.documents import Document, NoInput
+from crdkit.checkers.manifests.parse.identity import is_crd
 from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report, Subject
 from crdkit.console.gateway import Gateway

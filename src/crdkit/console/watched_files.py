@@ -5,10 +5,12 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from crdkit.checkers.manifests import documents, files, loading
+from crdkit.checkers.manifests import loading
+from crdkit.checkers.manifests.find import files
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.manifests.path_order import in_path_order
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 
 

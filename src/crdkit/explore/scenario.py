@@ -19,11 +19,11 @@ from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.lines import line_of
-from crdkit.checkers.manifests import documents, hooks
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.files import KUSTOMIZATION_NAMES
-from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
+from crdkit.checkers.manifests.find.files import KUSTOMIZATION_NAMES
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse import documents, hooks
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 from crdkit.testing.installation.order import by_kind

@@ -7,8 +7,8 @@ import pytest
 
 from crdkit.checkers.diff.objects import check_objects
 from crdkit.checkers.diff.revisions import Revision
-from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse.documents import NoInput
 from tests.support.checkers.widgets import array, integer, manifest, string, struct, version, widget
 
 A = struct({"a": integer()})

@@ -7,7 +7,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.lint.linter import lint
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.parse import documents
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
     QUANTITY,

@@ -7,7 +7,7 @@ import pytest
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.lint.linter import DEFAULT_RULES, lint
 from crdkit.checkers.lint.version_rules import Unresolved, schema_at
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.parse import documents
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,

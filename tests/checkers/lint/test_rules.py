@@ -7,8 +7,8 @@ import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.lint.linter import RULES, lint
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import Input
 from crdkit.checkers.report.findings import Report
 from tests.support.checkers.crontabs import make_crd, schema, version
 from tests.support.checkers.widgets import QUANTITY, SET

@@ -4,10 +4,10 @@ import io
 
 import pytest
 
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.origin import Origin, Overlay
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import NoInput
+from crdkit.checkers.manifests.parse.origin import Origin, Overlay
+from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from tests.support.checkers.repository import commit, config_map, load, names, objects, skipped, stream, write

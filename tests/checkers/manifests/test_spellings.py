@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import Document
 from scripts.dry_run.spellings import spellings
 from tests.support.programs import needs_kubectl
 

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from crdkit.checkers.diff.changes import CRDChange, Proof, Verdict
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
 from crdkit.checkers.diff.report.output import DiffReport
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.report import baseline, escaping, formats
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import Output

@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.version import DEFAULT
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.parse.identity import GroupKind
 from crdkit.checkers.responses import unknown_kinds
 
 KNOWN = {GroupKind("example.com", "CronTab"): ["example.com/v1"], GroupKind("example.com", "Unserved"): []}

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests.renderers.kustomize import helm_charts, sources, workspace
-from crdkit.checkers.manifests.renderers.programs import Workspace
+from crdkit.checkers.manifests.render.kustomize import helm_charts, sources, workspace
+from crdkit.checkers.manifests.render.programs import Workspace
 from tests.support.checkers.charts import Repository, block, chart
 from tests.support.checkers.repository import commit, config_map, flux, needs_links, obj, write
 from tests.support.checkers.sandbox import needs_sandbox

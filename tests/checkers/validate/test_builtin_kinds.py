@@ -8,7 +8,7 @@ import pytest
 from crdkit.apimachinery.meta.version import V1_34
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import DeployClient, Method
-from crdkit.checkers.manifests.sources import read_source
+from crdkit.checkers.manifests.find.sources import read_source
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from scripts.fuzz.mutations import mutate_json

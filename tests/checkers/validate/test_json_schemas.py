@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 import crdkit
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.parse.identity import GroupKind
 from crdkit.checkers.validate.crd_sources import json_schemas
 from tests.support.checkers.repository import obj
 

@@ -8,10 +8,12 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT, V1_34, KubeVersion
-from crdkit.checkers.manifests import cache, documents, sources
-from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.find import sources
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import NoInput
+from crdkit.checkers.manifests.parse.identity import GroupKind
+from crdkit.checkers.manifests.render import cache
 from crdkit.checkers.validate.crd_sources import crd_cache
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.settings import Settings

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests.origin import Overlay
+from crdkit.checkers.manifests.parse.origin import Overlay
 from crdkit.checkers.validate import overlays
 from crdkit.checkers.validate.plan import Role
 from tests.support.checkers.crontabs import make_crd, version

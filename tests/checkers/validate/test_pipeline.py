@@ -9,8 +9,8 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.validate import pipeline
 from crdkit.checkers.validate.settings import Settings

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests import variables
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.parse import variables
+from crdkit.checkers.manifests.parse.origin import Tool
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate

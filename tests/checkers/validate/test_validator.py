@@ -7,7 +7,7 @@ import pytest
 
 from crdkit.checkers.dry_run.cluster import DeployClient, Method
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.parse.origin import Tool
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate

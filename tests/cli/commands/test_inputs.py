@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.parse import documents
 from crdkit.testing import ManifestError, Server
 from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import HOST_POD, commit, namespace, needs_links, obj, project, stream, write

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from crdkit.checkers.manifests.renderers.helm import template
+from crdkit.checkers.manifests.render.helm import template
 from crdkit.checkers.report.unchecked import Reason
 from tests.support.checkers.charts import chart, helm_release
 from tests.support.checkers.crontabs import crontab, make_crd, version

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.parse import documents
 from crdkit.testing import Server
 from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import write

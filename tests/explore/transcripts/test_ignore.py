@@ -3,7 +3,7 @@
 import pytest
 
 from crdkit.apimachinery.meta.paths import METADATA, parse
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey
 from crdkit.explore.transcripts.ignore import Ignore, entry_for
 from crdkit.explore.transcripts.transcript import Line
 

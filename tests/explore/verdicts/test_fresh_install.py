@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.parse.identity import GroupKind
 from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.transcripts.histories import ReferenceRun, TimeoutReference
 from crdkit.explore.transcripts.requests import Request

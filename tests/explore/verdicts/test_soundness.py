@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.parse.identity import GroupKind
 from crdkit.explore.report import text
 from crdkit.explore.transcripts.histories import ReferenceRun
 from crdkit.explore.transcripts.ignore import Ignore

@@ -5,9 +5,9 @@ from dataclasses import replace
 from typing import Any
 
 from crdkit.apimachinery.meta.version import DEFAULT
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import Input
-from crdkit.checkers.manifests.origin import Origin, Overlay
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import Input
+from crdkit.checkers.manifests.parse.origin import Origin, Overlay
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Step

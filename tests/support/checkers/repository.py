@@ -8,9 +8,10 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.manifests import documents, loading
+from crdkit.checkers.manifests import loading
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.render.result import Manifests
 
 needs_links = pytest.mark.skipif(sys.platform == "win32", reason="needs symbolic links")
 

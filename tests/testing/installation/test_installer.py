@@ -62,7 +62,7 @@ with crdkit.testing.Server() as server:
     server.apply("cart.yaml")
 print(*sys.modules)"""
     modules = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True).stdout.split()
-    heavy = ("manifests.renderers.helm", "manifests.renderers.kustomize", "validate", "remote")
+    heavy = ("manifests.render.helm", "manifests.render.kustomize", "validate", "remote")
     assert "crdkit.checkers.manifests.loading" in modules
     assert [
         name for name in modules if name.removeprefix("crdkit.checkers.").startswith(heavy) and "crdkit" in name

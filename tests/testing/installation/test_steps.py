@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
-from crdkit.checkers.manifests.documents import Document, DocumentText
-from crdkit.checkers.manifests.origin import Origin, Overlay, Tool
+from crdkit.checkers.manifests.parse.documents import Document, DocumentText
+from crdkit.checkers.manifests.parse.origin import Origin, Overlay, Tool
 from crdkit.simulation.programs.options import Programs
 from crdkit.testing.installation.steps import AfterPrograms, Apply, Delete, Fail, Step, WaitForHook, to_steps
 from tests.support.checkers.hooks import (

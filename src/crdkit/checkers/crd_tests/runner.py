@@ -15,9 +15,11 @@ from crdkit.checkers.crd_tests.coverage import RuleCoverage, track_rules
 from crdkit.checkers.dry_run.crd import InternalCRD, NeedsWebhook
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import documents, files, loading, sources
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.checkers.manifests import loading
+from crdkit.checkers.manifests.find import files, sources
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, field_text
 from crdkit.checkers.report.formats import counted
 from crdkit.checkers.responses.crds import ValidCRD, check_crds

@@ -17,10 +17,11 @@ from crdkit.checkers.diff.revisions import Revision, compared_names
 from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import loading, sources
-from crdkit.checkers.manifests.documents import Document, NoInput, objects, parse, parsed
-from crdkit.checkers.manifests.identity import entry_versions
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests import loading
+from crdkit.checkers.manifests.find import sources
+from crdkit.checkers.manifests.parse.documents import Document, NoInput, objects, parse, parsed
+from crdkit.checkers.manifests.parse.identity import entry_versions
+from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.escaping import without_credentials
 
 

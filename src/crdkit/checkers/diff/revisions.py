@@ -24,13 +24,14 @@ from crdkit.checkers.diff.release.charts import ChartUpgrade, chart_directory, i
 from crdkit.checkers.diff.release.crds import diff_crds
 from crdkit.checkers.diff.release.legacy import load_installed, load_stored, pruning_changes
 from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD
-from crdkit.checkers.manifests import git, loading, sources
-from crdkit.checkers.manifests.documents import Document, NoInput, parsed
-from crdkit.checkers.manifests.files import without_revision
-from crdkit.checkers.manifests.identity import is_crd
+from crdkit.checkers.manifests import loading
+from crdkit.checkers.manifests.find import git, sources
+from crdkit.checkers.manifests.find.files import without_revision
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.origin import Overlay
-from crdkit.checkers.manifests.tree import RENDERING_FAILED, UPGRADE_FAILS, RenderedChart
+from crdkit.checkers.manifests.parse.documents import Document, NoInput, parsed
+from crdkit.checkers.manifests.parse.identity import is_crd
+from crdkit.checkers.manifests.parse.origin import Overlay
+from crdkit.checkers.manifests.render.tree import RENDERING_FAILED, UPGRADE_FAILS, RenderedChart
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 FAILURES: Final = (Reason.NOT_COMPARED, Reason.NO_SUBMODULE)

@@ -47,7 +47,7 @@ from crdkit.checkers.dry_run.result import (
     status_errors,
     unknown_field_paths,
 )
-from crdkit.checkers.manifests.identity import is_crd, namespace_and_name, object_key
+from crdkit.checkers.manifests.parse.identity import is_crd, namespace_and_name, object_key
 from crdkit.options.declarations import Options
 from crdkit.options.values import DEFAULT_OPTIONS
 

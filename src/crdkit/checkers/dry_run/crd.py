@@ -21,8 +21,8 @@ from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource
 from crdkit.apiserver.resources.custom.resource import CustomResource
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at
 from crdkit.checkers.dry_run.write import DryRunWrite, FieldValidation
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.identity import is_crd
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.identity import is_crd
 
 
 class InvalidCRD(ValueError):

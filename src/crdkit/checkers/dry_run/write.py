@@ -26,7 +26,7 @@ from crdkit.checkers.dry_run.result import (
     status_errors,
     unknown_field_paths,
 )
-from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
+from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE
 
 _GENERATED_SUFFIX: Final = "xxxxx"
 """Replaces the random suffix of a generated name, so that results are reproducible."""

@@ -18,7 +18,7 @@ from crdkit.checkers.lint import (
 )
 from crdkit.checkers.lint.crd_rules import CRDInInput
 from crdkit.checkers.lint.rules import LintRule, Violation, root
-from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.manifests.parse.documents import Input
 from crdkit.checkers.report.findings import Finding, Report, Severity, field_text
 from crdkit.checkers.responses.crds import ValidCRD, check_crds
 

@@ -11,13 +11,14 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from crdkit.checkers.manifests import crossplane, documents, files, git, sources
-from crdkit.checkers.manifests.documents import DocumentError, Input, NoInput
+from crdkit.checkers.manifests.find import files, git, sources
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.renderers import other_tools
-from crdkit.checkers.manifests.result import Manifests
-from crdkit.checkers.manifests.stages import accounting, discovery, rendering
-from crdkit.checkers.manifests.tree import CrdLookup, Tree, Unrendered
+from crdkit.checkers.manifests.parse import crossplane, documents
+from crdkit.checkers.manifests.parse.documents import DocumentError, Input, NoInput
+from crdkit.checkers.manifests.render import other_tools
+from crdkit.checkers.manifests.render.result import Manifests
+from crdkit.checkers.manifests.render.stages import accounting, discovery, rendering
+from crdkit.checkers.manifests.render.tree import CrdLookup, Tree, Unrendered
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 

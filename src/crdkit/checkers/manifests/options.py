@@ -13,8 +13,9 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.lines import line_of
-from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.exclusions import Exclusions
+from crdkit.checkers.manifests.find import files
+from crdkit.checkers.manifests.find.exclusions import Exclusions
+from crdkit.checkers.manifests.parse import documents
 
 CONFIG_FILE: Final = Path(".crdkit.yaml")
 SHARED_KEYS: Final = (

@@ -9,11 +9,11 @@ from functools import cache
 from pathlib import Path
 
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.checkers.manifests import hooks
-from crdkit.checkers.manifests.documents import STDIN, Document, Input, objects
-from crdkit.checkers.manifests.files import MARKER_FILES
-from crdkit.checkers.manifests.origin import PLAIN, Overlay, Tool
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.find.files import MARKER_FILES
+from crdkit.checkers.manifests.parse import hooks
+from crdkit.checkers.manifests.parse.documents import STDIN, Document, Input, objects
+from crdkit.checkers.manifests.parse.origin import PLAIN, Overlay, Tool
+from crdkit.checkers.manifests.render.result import Manifests
 
 
 def in_path_order(inputs: Sequence[Input], paths: Sequence[str]) -> list[Input]:

@@ -10,8 +10,8 @@ from crdkit.apiextensions.crd import model
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.checkers.dry_run.crd import InternalCRD, validate_crd
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input
-from crdkit.checkers.manifests.identity import display_name, is_crd
+from crdkit.checkers.manifests.parse.documents import Document, DocumentError, Input
+from crdkit.checkers.manifests.parse.identity import display_name, is_crd
 from crdkit.checkers.report.findings import Report, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses.results import parse_finding, result_findings

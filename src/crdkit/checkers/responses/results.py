@@ -10,9 +10,9 @@ from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.scheme.decode_errors import UnknownField, unknown_field
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at, says_rules_were_skipped
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import helm_values
-from crdkit.checkers.manifests.documents import Document, DocumentError
-from crdkit.checkers.manifests.identity import is_crd
+from crdkit.checkers.manifests.parse import helm_values
+from crdkit.checkers.manifests.parse.documents import Document, DocumentError
+from crdkit.checkers.manifests.parse.identity import is_crd
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.unchecked import Unchecked
 

@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.kinds import known_kinds
 from crdkit.checkers.dry_run.result import ValidationResult, error_at
-from crdkit.checkers.manifests.identity import GroupKind, builtin_groups, group_kind, is_crd
+from crdkit.checkers.manifests.parse.identity import GroupKind, builtin_groups, group_kind, is_crd
 
 _VERSION: Final = re.compile(r"/v(\d{1,9})(?:(alpha|beta)(\d{1,9}))?$")
 type KnownKinds = Mapping[GroupKind, Sequence[str]]

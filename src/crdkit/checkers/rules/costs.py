@@ -19,8 +19,8 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.cel.limits import PER_CALL_LIMIT
 from crdkit.checkers.cel_terms import parse_term
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input
-from crdkit.checkers.manifests.identity import is_crd
+from crdkit.checkers.manifests.parse.documents import Document, DocumentError, Input
+from crdkit.checkers.manifests.parse.identity import is_crd
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.formats import counted
 

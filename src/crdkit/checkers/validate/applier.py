@@ -11,8 +11,8 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Input
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind, is_crd
+from crdkit.checkers.manifests.parse.documents import Input
+from crdkit.checkers.manifests.parse.identity import GroupKind, defined_kind, is_crd
 from crdkit.checkers.report.findings import Report, Severity, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds

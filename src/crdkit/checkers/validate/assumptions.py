@@ -16,11 +16,11 @@ from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.paths import FieldPath, scalars
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of, says_rules_were_skipped
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.gitops import Patch
-from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.checkers.manifests.origin import Assumption
-from crdkit.checkers.manifests.renderers import other_tools
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.gitops import Patch
+from crdkit.checkers.manifests.parse.identity import ObjectKey
+from crdkit.checkers.manifests.parse.origin import Assumption
+from crdkit.checkers.manifests.render import other_tools
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results

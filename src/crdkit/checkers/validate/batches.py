@@ -10,7 +10,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.checkers.manifests.identity import defined_kind, is_crd
+from crdkit.checkers.manifests.parse.identity import defined_kind, is_crd
 from crdkit.checkers.validate.overlays import Contents
 from crdkit.checkers.validate.plan import Role, Stage, Step, in_order
 

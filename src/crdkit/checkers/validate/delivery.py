@@ -10,10 +10,10 @@ from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
 from crdkit.checkers.dry_run.result import ValidationError, error_at
-from crdkit.checkers.manifests import hooks
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.origin import Tool
-from crdkit.checkers.manifests.renderers.helm.flags import boolean_in
+from crdkit.checkers.manifests.parse import hooks
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.origin import Tool
+from crdkit.checkers.manifests.render.helm.flags import boolean_in
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import releases, updates
 from crdkit.checkers.validate.plan import Step

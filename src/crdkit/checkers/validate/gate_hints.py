@@ -16,7 +16,7 @@ from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
 from crdkit.checkers.comparison import Difference, compare, only_adds
 from crdkit.checkers.dry_run.cluster import TargetCluster, start_cluster
 from crdkit.checkers.dry_run.result import ValidationResult
-from crdkit.checkers.manifests.identity import builtin_groups, is_crd
+from crdkit.checkers.manifests.parse.identity import builtin_groups, is_crd
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.validate.plan import Step
 

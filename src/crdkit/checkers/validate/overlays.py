@@ -18,10 +18,10 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.values import string_at, value_at
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.files import relative_path
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, is_crd
-from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay
+from crdkit.checkers.manifests.find.files import relative_path
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, is_crd
+from crdkit.checkers.manifests.parse.origin import NO_OVERLAY, Overlay
 from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.plan import Role, Stage, Step
 

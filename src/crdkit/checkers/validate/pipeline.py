@@ -12,12 +12,14 @@ from difflib import get_close_matches
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.checkers.manifests import documents, git, loading, sources
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input
-from crdkit.checkers.manifests.files import without_revision
-from crdkit.checkers.manifests.identity import display_name, group_kind, object_key
+from crdkit.checkers.manifests import loading
+from crdkit.checkers.manifests.find import git, sources
+from crdkit.checkers.manifests.find.files import without_revision
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import Document, DocumentError, Input
+from crdkit.checkers.manifests.parse.identity import display_name, group_kind, object_key
+from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked

@@ -18,9 +18,9 @@ from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import SECRET, all_kinds
 from crdkit.apiserver.trace import secrets
 from crdkit.checkers.dry_run.cluster import without_metadata
-from crdkit.checkers.manifests import gitops, variables
-from crdkit.checkers.manifests.documents import Document, Input, objects
-from crdkit.checkers.manifests.identity import (
+from crdkit.checkers.manifests.parse import gitops, variables
+from crdkit.checkers.manifests.parse.documents import Document, Input, objects
+from crdkit.checkers.manifests.parse.identity import (
     GroupKind,
     ObjectKey,
     defined_kind,
@@ -30,7 +30,7 @@ from crdkit.checkers.manifests.identity import (
     object_key,
     served_versions,
 )
-from crdkit.checkers.manifests.origin import Overlay, Tool
+from crdkit.checkers.manifests.parse.origin import Overlay, Tool
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.checkers.responses.results import parse_finding
 from crdkit.checkers.validate import releases

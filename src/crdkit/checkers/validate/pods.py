@@ -18,8 +18,8 @@ from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.admission_plugins.service_account import mount_token
 from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of
-from crdkit.checkers.manifests import variables
-from crdkit.checkers.manifests.identity import group_kind
+from crdkit.checkers.manifests.parse import variables
+from crdkit.checkers.manifests.parse.identity import group_kind
 from crdkit.checkers.validate import workloads
 from crdkit.checkers.validate.plan import Stage, Step
 from crdkit.checkers.validate.unknown_values import guesses

@@ -12,8 +12,8 @@ from typing import Final
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.dry_run.cluster import TargetCluster
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, object_key
-from crdkit.checkers.manifests.origin import Overlay, Tool
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, object_key
+from crdkit.checkers.manifests.parse.origin import Overlay, Tool
 from crdkit.checkers.validate import releases, schedules
 from crdkit.checkers.validate.delivery import is_sent_by_helm
 from crdkit.checkers.validate.live import quotas

@@ -21,11 +21,11 @@ from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.elements import InvalidElement
 from crdkit.checkers.dry_run.result import ValidationError, error_at
-from crdkit.checkers.manifests import documents, hooks
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, object_key
-from crdkit.checkers.manifests.renderers.helm.flags import boolean_in, namespace_in
-from crdkit.checkers.manifests.renderers.helm.ownership import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
+from crdkit.checkers.manifests.parse import documents, hooks
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE, object_key
+from crdkit.checkers.manifests.render.helm.flags import boolean_in, namespace_in
+from crdkit.checkers.manifests.render.helm.ownership import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 
 FIELD_MANAGER: Final = "helm"
 DEFAULT_NAME: Final = "release-name"

@@ -24,9 +24,9 @@ from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster, validates_spec
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import variables
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import defined_kind, served_versions
+from crdkit.checkers.manifests.parse import variables
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import defined_kind, served_versions
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results, unknown_kinds

@@ -4,7 +4,7 @@ import enum
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from crdkit.checkers.manifests import hooks
+from crdkit.checkers.manifests.parse import hooks
 from crdkit.checkers.validate.plan import Step
 
 

@@ -15,8 +15,8 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.result import ValidationResult
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind, is_crd
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, defined_kind, is_crd
 from crdkit.checkers.report.findings import Subject
 from crdkit.checkers.responses import unknown_kinds
 from crdkit.checkers.validate import delivery, pods, releases, updates

@@ -4,7 +4,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.parse.identity import GroupKind
 from crdkit.checkers.validate.live.state import ClusterState
 
 

@@ -15,10 +15,10 @@ from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
 from crdkit.checkers.dry_run.cluster import Method
-from crdkit.checkers.manifests import hooks
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import is_crd
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.parse import hooks
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import is_crd
+from crdkit.checkers.manifests.parse.origin import Tool
 from crdkit.checkers.validate.plan import Step
 
 _SYNC_OPTIONS: Final = "argocd.argoproj.io/sync-options"

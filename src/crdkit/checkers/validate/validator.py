@@ -5,8 +5,8 @@ from functools import partial
 
 from crdkit.checkers import limits
 from crdkit.checkers.dry_run.cluster import start_cluster
-from crdkit.checkers.manifests import parallel
-from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.manifests.parse.documents import Input
+from crdkit.checkers.manifests.render import parallel
 from crdkit.checkers.report.findings import Finding, Report
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress

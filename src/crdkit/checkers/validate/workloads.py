@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, items_at, value_at
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.parse.identity import GroupKind
 
 CONTROLLERS: Final = {
     GroupKind("", "ReplicationController"): "replication-controller",

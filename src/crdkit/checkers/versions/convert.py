@@ -20,8 +20,8 @@ from crdkit.apiserver.conversion.function import ConversionFunction, FunctionCon
 from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD
-from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
-from crdkit.checkers.manifests.identity import group_kind, is_crd
+from crdkit.checkers.manifests.parse.documents import Document, Input, NoInput, parsed
+from crdkit.checkers.manifests.parse.identity import group_kind, is_crd
 from crdkit.checkers.versions.webhooks import GuardedCaller
 
 

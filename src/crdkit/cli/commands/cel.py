@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.errors import CelError, EvaluationError
 from crdkit.checkers.cel_terms import parse_term, subterms
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.report import escaping
 from crdkit.checkers.rules import expressions
 from crdkit.checkers.rules.expressions import FieldPathError, SchemaField, field_value

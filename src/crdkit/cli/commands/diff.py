@@ -20,7 +20,7 @@ from crdkit.checkers.diff.revisions import (
     read_revisions,
 )
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.formats import Output, abbreviate
 from crdkit.checkers.report.unchecked import Reason

@@ -22,8 +22,8 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver import process
 from crdkit.apiserver.run import Address, Server
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, Input, objects
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse.documents import Document, Input, objects
 from crdkit.checkers.manifests.path_order import in_path_order
 from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report, Severity

@@ -8,7 +8,7 @@ import click
 
 from crdkit.checkers.crd_tests.file_format import SUFFIXES
 from crdkit.checkers.crd_tests.runner import Runner
-from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests.find import files
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import FailOn, Severity

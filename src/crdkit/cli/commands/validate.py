@@ -10,9 +10,9 @@ from click.core import ParameterSource
 
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.files import CHART
-from crdkit.checkers.manifests.sources import CLUSTER
+from crdkit.checkers.manifests.find.files import CHART
+from crdkit.checkers.manifests.find.sources import CLUSTER
+from crdkit.checkers.manifests.parse.documents import NoInput
 from crdkit.checkers.report.findings import FailOn, Report, Severity
 from crdkit.checkers.validate import pipeline
 from crdkit.checkers.validate.live.connection import connect

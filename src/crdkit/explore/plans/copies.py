@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.checkers.comparison import compare, show
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.transcripts.keys import is_custom, key_of
 from crdkit.simulation.objects import name_of, with_metadata

@@ -9,7 +9,7 @@ from crdkit.apimachinery.meta.grouping import interleaved
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.checkers.samples.scalars import changed_text, similar
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.samples import Samples, children

@@ -16,7 +16,7 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import InternalCRD
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind
+from crdkit.checkers.manifests.parse.identity import GroupKind, defined_kind, group_kind
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.samples.scalars import changed_text

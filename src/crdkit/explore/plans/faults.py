@@ -12,7 +12,7 @@ from itertools import groupby
 from typing import Final
 
 from crdkit.apimachinery.meta.grouping import interleaved
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.histories import FAULT_TYPES, InjectedFault
 from crdkit.explore.transcripts.requests import Request, Target

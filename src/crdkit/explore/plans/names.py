@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import ObjectKey, group_kind
+from crdkit.checkers.manifests.parse.identity import ObjectKey, group_kind
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.drift import changed_field
 from crdkit.explore.plans.samples import Samples, children

@@ -6,7 +6,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.grouping import grouped, interleaved
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests.identity import ObjectKey, group_kind, needs_operator, object_key
+from crdkit.checkers.manifests.parse.identity import ObjectKey, group_kind, needs_operator, object_key
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Scenario
 from crdkit.explore.transcripts import keys

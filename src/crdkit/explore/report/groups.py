@@ -10,7 +10,7 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts.histories import Edit, History, Renaming
 from crdkit.explore.transcripts.keys import NAMESPACE
 from crdkit.explore.transcripts.output import logged_errors

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from crdkit.apiserver.trace.entries import Subject
 from crdkit.apiserver.trace.lines import Start, Wait, decode
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.fields import flatten
 from crdkit.explore.transcripts.histories import Edit

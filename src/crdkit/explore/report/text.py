@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apiserver.observability.trace_format import shortened
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate, counted

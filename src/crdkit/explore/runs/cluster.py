@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.auth.user import MASTERS
 from crdkit.apiserver.settings import LOOPBACK
-from crdkit.checkers.manifests.identity import object_key
+from crdkit.checkers.manifests.parse.identity import object_key
 from crdkit.explore.runs.installation import Installation
 from crdkit.explore.runs.journal import Journal
 from crdkit.explore.runs.setup import Setup

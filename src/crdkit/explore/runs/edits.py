@@ -16,7 +16,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
-from crdkit.checkers.manifests.identity import ObjectKey, group_kind
+from crdkit.checkers.manifests.parse.identity import ObjectKey, group_kind
 from crdkit.explore.runs.attempt import Attempt, Supervisor, failure_of, wait_for_any
 from crdkit.explore.runs.operator import Crashed
 from crdkit.explore.runs.recorder import Recorder

@@ -10,7 +10,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import ObjectKey, needs_operator, object_key
+from crdkit.checkers.manifests.parse.identity import ObjectKey, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
 from crdkit.explore.transcripts import histories

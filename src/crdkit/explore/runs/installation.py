@@ -16,8 +16,8 @@ from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, DocumentText, Input
-from crdkit.checkers.manifests.identity import GroupKind, group_kind, needs_operator, object_key
+from crdkit.checkers.manifests.parse.documents import Document, DocumentText, Input
+from crdkit.checkers.manifests.parse.identity import GroupKind, group_kind, needs_operator, object_key
 from crdkit.checkers.public import hook_events
 from crdkit.checkers.report.findings import Severity, Subject
 from crdkit.checkers.validate.applier import Applier, Outcome

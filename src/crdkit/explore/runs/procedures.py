@@ -8,7 +8,7 @@ from typing import Final, override
 
 from crdkit.apiextensions.crd.defaulting import storage_versions
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
+from crdkit.checkers.manifests.parse.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.run import Run
 from crdkit.explore.transcripts import keys

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.parse.documents import Document
 from crdkit.explore.scenario import ExploreError, Release, Scenario
 
 

@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, STATUS, FieldPath, Key, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import is_empty
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 
 Fields = dict[FieldPath, str]
 """The scalars and the lists of strings in an object, each as JSON. A `Key` in a path always names a list item."""

@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts.keys import describe, fits, is_custom, key_of, kind_name, place_of
 from crdkit.explore.transcripts.requests import Target
 

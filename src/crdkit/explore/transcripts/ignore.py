@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts import CHECKS
 from crdkit.explore.transcripts.histories import normalized_id
 from crdkit.explore.transcripts.keys import describe, place_of

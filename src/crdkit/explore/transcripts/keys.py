@@ -7,7 +7,7 @@ from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apiserver.resources.apiregistration.automanaged import AUTOMANAGED
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, builtin_groups, group_kind
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, builtin_groups, group_kind
 from crdkit.simulation.objects import LEADER_ANNOTATION, controller_of
 
 CLAIM: Final = GroupKind("", "PersistentVolumeClaim")

@@ -5,7 +5,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.storage_errors import INITIALIZING
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts import keys
 
 REPEATS: Final = 3

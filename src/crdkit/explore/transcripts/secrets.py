@@ -4,7 +4,7 @@ import base64
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import group_kind
+from crdkit.checkers.manifests.parse.identity import group_kind
 from crdkit.explore.transcripts.keys import SECRET
 
 BINARY: Final = "base64:"

@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts.histories import History, InjectedFault, PlannedHistory
 from crdkit.explore.transcripts.requests import Request
 

@@ -10,7 +10,7 @@ from itertools import pairwise
 from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.output import is_panic, is_webhook_failure, root_cause, signature_of, summarize

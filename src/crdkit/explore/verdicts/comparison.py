@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
 from crdkit.apimachinery.meta.paths import format_path
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.histories import Deletion, Edit, Obstruction, PassingChange, RenamedSamples

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath, Key, format_path
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey
 from crdkit.checkers.report.findings import field_text
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.fields import Fields, changed_paths, sorted_fields, without_items, without_times

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.quantity import parse_quantity
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.checkers.comparison import is_empty_or_zero
-from crdkit.checkers.manifests.identity import ObjectKey, defined_kind
+from crdkit.checkers.manifests.parse.identity import ObjectKey, defined_kind
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.fields import ORDERED_LISTS, without_times
 from crdkit.explore.transcripts.histories import AlteredSamples

@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, labels_of, value_at
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, group_kind
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.keys import describe, key_of
 from crdkit.explore.transcripts.transcript import StepTranscript

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.histories import TimeoutReference
 from crdkit.explore.transcripts.ignore import Ignore

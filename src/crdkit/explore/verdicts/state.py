@@ -20,7 +20,7 @@ from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, items_at, value_at
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.fields import IDENTIFIER, Fields, flatten, without_bookkeeping
 from crdkit.explore.transcripts.keys import key_of

@@ -10,7 +10,7 @@ from crdkit.checkers.diff.changes import CRDChange, Proof, Verdict
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
 from crdkit.checkers.diff.report.findings import change_finding, is_ignored
 from crdkit.checkers.diff.report.output import DiffReport
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.report.formats import Output
 
 REVIEW = CRDChange("widgets", "v1", SPEC / "a", Verdict.REVIEW, "changed")

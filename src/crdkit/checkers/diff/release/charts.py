@@ -19,11 +19,11 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.diff.changes import CRDChange, Verdict
-from crdkit.checkers.manifests import files, git, sources
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.files import CHART
-from crdkit.checkers.manifests.hooks import HOOK
-from crdkit.checkers.manifests.renderers.helm.ownership import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
+from crdkit.checkers.manifests.find import files, git, sources
+from crdkit.checkers.manifests.find.files import CHART
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.hooks import HOOK
+from crdkit.checkers.manifests.render.helm.ownership import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 
 _RESOURCE_POLICY: Final = "helm.sh/resource-policy"
 _DIRECTORIES: Final = ("crds", "templates")

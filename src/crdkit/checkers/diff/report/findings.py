@@ -11,7 +11,7 @@ from crdkit.checkers.diff.changes import CRDChange, Verdict
 from crdkit.checkers.diff.objects import AffectedObject
 from crdkit.checkers.diff.report.entries import ReportEntry
 from crdkit.checkers.lines import schema_path
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.parse.documents import Document
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 
 _ADVICE: Final = {

@@ -18,7 +18,7 @@ from crdkit.checkers.diff.changes import CRDChange, Proof, Verdict
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
 from crdkit.checkers.diff.report import findings
 from crdkit.checkers.diff.report.entries import Place, ReportEntry, group
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.parse.documents import Document
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import FailOn, Finding, Report, field_text
 from crdkit.checkers.report.formats import (

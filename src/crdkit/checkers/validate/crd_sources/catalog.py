@@ -7,9 +7,11 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import cache, crossplane, documents, files, sources
-from crdkit.checkers.manifests.documents import Document, DocumentText, Input, NoInput
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind, is_crd
+from crdkit.checkers.manifests.find import files, sources
+from crdkit.checkers.manifests.parse import crossplane, documents
+from crdkit.checkers.manifests.parse.documents import Document, DocumentText, Input, NoInput
+from crdkit.checkers.manifests.parse.identity import GroupKind, defined_kind, is_crd
+from crdkit.checkers.manifests.render import cache
 from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 from crdkit.system import lookup
 

@@ -12,10 +12,11 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import cache, documents
-from crdkit.checkers.manifests.cache import Rendered
-from crdkit.checkers.manifests.documents import Document, DocumentText, Input
-from crdkit.checkers.manifests.identity import is_crd
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import Document, DocumentText, Input
+from crdkit.checkers.manifests.parse.identity import is_crd
+from crdkit.checkers.manifests.render import cache
+from crdkit.checkers.manifests.render.cache import Rendered
 
 _MIN_BYTES: Final = 2048
 """The size of content below which the cache is not used.

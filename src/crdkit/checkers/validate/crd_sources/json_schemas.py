@@ -9,7 +9,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at, without
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.parse.identity import GroupKind
 
 _MARKER: Final = "crdkit/source"
 """The annotation by which `is_converted` recognizes a CRD that was made from a JSON Schema."""

@@ -11,10 +11,13 @@ from functools import cached_property, partial
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import crossplane, documents, files, git, loading, parallel, sources
-from crdkit.checkers.manifests.documents import Document, Input, NoInput
-from crdkit.checkers.manifests.identity import CRD_KIND, GroupKind, defined_kind, served_versions
+from crdkit.checkers.manifests import loading
+from crdkit.checkers.manifests.find import files, git, sources
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse import crossplane, documents
+from crdkit.checkers.manifests.parse.documents import Document, Input, NoInput
+from crdkit.checkers.manifests.parse.identity import CRD_KIND, GroupKind, defined_kind, served_versions
+from crdkit.checkers.manifests.render import parallel
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.crd_sources import catalog, crd_cache
 from crdkit.checkers.validate.live.connection import LiveCluster

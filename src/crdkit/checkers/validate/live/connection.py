@@ -12,9 +12,9 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.kinds import all_kinds, known_kinds
-from crdkit.checkers.manifests import sources
-from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
+from crdkit.checkers.manifests.find import sources
+from crdkit.checkers.manifests.parse.documents import NoInput
+from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE
 
 if TYPE_CHECKING:
     from crdkit.checkers.remote.client import Client

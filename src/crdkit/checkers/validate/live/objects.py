@@ -10,10 +10,10 @@ from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import Input
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import Input
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, group_kind, object_key
+from crdkit.checkers.manifests.parse.origin import Tool
 from crdkit.checkers.validate import releases, workloads
 from crdkit.checkers.validate.live import hiding, webhooks
 from crdkit.checkers.validate.live.connection import LiveCluster

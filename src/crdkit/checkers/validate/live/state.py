@@ -10,8 +10,8 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, GroupKind, ObjectKey, builtin_groups, group_kind
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE, GroupKind, ObjectKey, builtin_groups, group_kind
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 if TYPE_CHECKING:

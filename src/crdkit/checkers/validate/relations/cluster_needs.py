@@ -5,10 +5,10 @@ from collections.abc import Iterator, Sequence
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.checkers.manifests.origin import Tool
-from crdkit.checkers.manifests.renderers.helm.flags import CREATE_NAMESPACE, boolean_in, namespace_in
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import ObjectKey
+from crdkit.checkers.manifests.parse.origin import Tool
+from crdkit.checkers.manifests.render.helm.flags import CREATE_NAMESPACE, boolean_in, namespace_in
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.live.state import NAMESPACE, ClusterState, service_account_of

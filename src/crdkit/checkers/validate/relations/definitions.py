@@ -6,9 +6,9 @@ from pathlib import PurePath
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import ROOT
-from crdkit.checkers.manifests import exclusions
-from crdkit.checkers.manifests.identity import defined_kind, is_crd
-from crdkit.checkers.manifests.origin import NO_OVERLAY, Origin, Tool
+from crdkit.checkers.manifests.find import exclusions
+from crdkit.checkers.manifests.parse.identity import defined_kind, is_crd
+from crdkit.checkers.manifests.parse.origin import NO_OVERLAY, Origin, Tool
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate import updates
 from crdkit.checkers.validate.assumptions import relation_finding

@@ -13,10 +13,10 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests import hooks
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind, is_crd
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.parse import hooks
+from crdkit.checkers.manifests.parse.documents import Document
+from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, defined_kind, is_crd
+from crdkit.checkers.manifests.parse.origin import Tool
 from crdkit.checkers.report.findings import Finding, Severity, field_text
 from crdkit.checkers.validate import schedules, updates, workloads
 from crdkit.checkers.validate.assumptions import relation_finding

@@ -6,7 +6,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.parse.identity import GroupKind
 
 _CONFIG_MAP: Final = GroupKind("", "ConfigMap")
 _SECRET: Final = GroupKind("", "Secret")

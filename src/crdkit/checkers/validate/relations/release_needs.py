@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA, ROOT
-from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.checkers.manifests.renderers.helm.flags import CREATE_NAMESPACE, boolean_in
+from crdkit.checkers.manifests.parse.identity import ObjectKey
+from crdkit.checkers.manifests.render.helm.flags import CREATE_NAMESPACE, boolean_in
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.assumptions import relation_finding

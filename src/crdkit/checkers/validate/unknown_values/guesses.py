@@ -20,8 +20,8 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath, scalars
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of, says_rules_were_skipped
-from crdkit.checkers.manifests import variables
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.parse import variables
+from crdkit.checkers.manifests.parse.documents import Document
 from crdkit.checkers.validate.unknown_values import secrets
 
 _TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")

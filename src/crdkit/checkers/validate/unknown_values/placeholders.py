@@ -8,8 +8,8 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.decode_errors import UnknownField
 from crdkit.checkers.dry_run.result import ValidationResult
-from crdkit.checkers.manifests import variables
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.parse import variables
+from crdkit.checkers.manifests.parse.documents import Document
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate.unknown_values import guesses, secrets
 

@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, scalars
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.parse.documents import Document
 
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]\[]*+\]")
 _PLACEHOLDER: Final = re.compile(

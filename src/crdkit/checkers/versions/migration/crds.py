@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.kinds import storage_version_hash
 from crdkit.apiserver.conversion.losses import find_pruned_fields
-from crdkit.checkers.manifests.identity import entry_versions
+from crdkit.checkers.manifests.parse.identity import entry_versions
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.entry_conversion import uses_webhook
 

@@ -23,7 +23,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.delete_options import IGNORE_READ_ERRORS
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
-from crdkit.checkers.manifests.identity import entry_versions
+from crdkit.checkers.manifests.parse.identity import entry_versions
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.crds import (
     CRDS,

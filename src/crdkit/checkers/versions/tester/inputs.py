@@ -21,9 +21,9 @@ from crdkit.apiserver.conversion.function import ConversionFunction
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.checkers.limits import LimitReached
 from crdkit.checkers.lines import schema_path
-from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
-from crdkit.checkers.manifests.identity import display_name, group_kind, is_crd
-from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.parse.documents import Document, Input, NoInput, parsed
+from crdkit.checkers.manifests.parse.identity import display_name, group_kind, is_crd
+from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import Progress

@@ -19,15 +19,15 @@ from crdkit.checkers.comparison import CONVERTIBLE_METADATA, Outcome, is_empty_o
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.nodes import Node
-from crdkit.checkers.versions.tester import cases
-from crdkit.checkers.versions.tester.applies import Applies
-from crdkit.checkers.versions.tester.controls import Prover, find_varying_orders
-from crdkit.checkers.versions.tester.edits import Edits
-from crdkit.checkers.versions.tester.failures import Diagnosis
-from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
+from crdkit.checkers.versions.tester.compare.applies import Applies
+from crdkit.checkers.versions.tester.compare.confirmation import Prover, find_varying_orders
+from crdkit.checkers.versions.tester.compare.edits import Edits
+from crdkit.checkers.versions.tester.compare.union_search import UnionSearch
+from crdkit.checkers.versions.tester.convert.round_trips import Failure, RoundTrip, RoundTripResult
+from crdkit.checkers.versions.tester.generate import cases
+from crdkit.checkers.versions.tester.generate.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, ProblemType, Proof
-from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip, RoundTripResult
-from crdkit.checkers.versions.tester.union_search import UnionSearch
+from crdkit.checkers.versions.tester.shrink.failures import Diagnosis
 
 _STYLES: Final = (
     *[FULL] * 4,

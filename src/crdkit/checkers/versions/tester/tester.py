@@ -25,12 +25,12 @@ from crdkit.checkers.report.findings import Severity, field_text
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
+from crdkit.checkers.versions.tester.convert.conversions import TimedConverter, Unreachable
+from crdkit.checkers.versions.tester.convert.round_trips import RoundTrip, write_errors
 from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, ProblemType, Proof
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport, FindingRecord
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count_steps
-from crdkit.checkers.versions.tester.round_trips import RoundTrip, write_errors
 
 _GRACE_SECONDS: Final = 1.0
 """How long after the time limit a step of the test may run before it is interrupted.

@@ -13,8 +13,8 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.dry_run.crd import validate_crd
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import DocumentSyntaxError
+from crdkit.checkers.manifests.parse import documents
+from crdkit.checkers.manifests.parse.documents import DocumentSyntaxError
 from crdkit.checkers.versions.upgrade import v1beta1
 from crdkit.checkers.versions.upgrade.schemas import Note
 from crdkit.checkers.versions.upgrade.trees import fields

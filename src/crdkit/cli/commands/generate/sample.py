@@ -10,9 +10,9 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD
-from crdkit.checkers.manifests.documents import Document, Input, parsed
-from crdkit.checkers.manifests.identity import defined_kind, is_crd
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse.documents import Document, Input, parsed
+from crdkit.checkers.manifests.parse.identity import defined_kind, is_crd
 from crdkit.checkers.samples import sampler
 from crdkit.cli import inputs, options, reporting
 

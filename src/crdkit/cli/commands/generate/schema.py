@@ -10,10 +10,10 @@ from crdkit.checkers import editor_schemas
 from crdkit.checkers.crd_tests import file_format
 from crdkit.checkers.dry_run.cluster import without_metadata
 from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD
-from crdkit.checkers.manifests.documents import NoInput, parsed
-from crdkit.checkers.manifests.files import Checkout
-from crdkit.checkers.manifests.identity import is_crd
+from crdkit.checkers.manifests.find.files import Checkout
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.parse.documents import NoInput, parsed
+from crdkit.checkers.manifests.parse.identity import is_crd
 from crdkit.checkers.report.formats import counted
 from crdkit.cli import config, inputs, options, reporting
 from crdkit.system import own_files

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING
 import click
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests.find import files
+from crdkit.checkers.manifests.parse import documents
 from crdkit.cli import options, reporting
 from crdkit.system import own_files
 

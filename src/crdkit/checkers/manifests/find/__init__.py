@@ -1,0 +1,1 @@
+"""Finds the files that a path, a pattern, a URL or a git revision names."""

@@ -1,0 +1,1 @@
+"""Turns text into objects with their line numbers, and reads what a single object says about itself."""

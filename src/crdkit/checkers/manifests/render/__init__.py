@@ -1,0 +1,1 @@
+"""Runs Helm and kustomize on the files that were found, and accounts for every file."""

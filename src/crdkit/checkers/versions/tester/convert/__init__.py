@@ -1,0 +1,1 @@
+"""Sends an object through the conversion, as a server would."""

@@ -1,0 +1,1 @@
+"""Generates the custom resources with which a conversion is tested."""
