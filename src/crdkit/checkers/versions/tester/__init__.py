@@ -1,19 +1,20 @@
 """``crdkit versions test``: sends custom resources through the conversion of a CRD, and reports what goes wrong.
 
 The input is a CRD, its conversion (a webhook, a Python function or the strategy ``None``), and optionally some custom
-resources of the user. The test treats the conversion as a black box, and takes these steps:
+resources of the user. The test treats the conversion as a black box. It is a property-based test, with four stages:
 
-1. `inputs` reads the manifests for the command. `tester` lists the round trips of each CRD, and `round_trip_test` runs
-   the stages of one round trip.
-2. `objects` generates random objects from the values in `field_values`, and `cases` adds an object for each case that
-   the random objects have missed. The objects respect the `unions` that `union_search` has found.
-3. `round_trips` converts an object as a server would, and `conversions` makes each call. `losses` decides which rule of
-   `problems` applies to each difference.
-4. `shrinking` reduces the object of each new problem. If the conversion has failed, `failures` and `repairs` find the
-   field that causes the failure, and the generator avoids that cause from then on. If a value is lost, `controls`
-   checks whether it has only moved or changed its place in a list.
-5. `applies` tests the incomplete objects of server-side apply, and `edits` tests data that is kept in annotations.
-6. `grouping` groups the problems that are probably fixed together, and `results` has the report.
+| Package | Job |
+|---|---|
+| `generate` | Makes random objects that the schema accepts, and one for each case that those have missed |
+| `convert` | Sends an object to another version and back, as a server would |
+| `compare` | Decides which rule of `problems` applies to each difference, and confirms it with further requests |
+| `shrink` | Reduces the object of a problem. For a failed conversion, it finds the field that is the cause |
+
+`compare` also has the tests that need more than one round trip: of server-side apply, of data that is kept in
+annotations, and of which fields are alternatives.
+
+`inputs` reads the manifests for the command, `tester` lists the round trips of each CRD, and `round_trip_test` runs the
+stages for one of them. `grouping` groups the problems that are probably fixed together, and `results` has the report.
 
 The modules use these terms:
 
@@ -28,8 +29,8 @@ The modules use these terms:
   conversion may have a good reason to reject such a value, for example because it expects a duration.
 - *Ordinary* values are like the values that users write. *Boundary* values are zero, empty, large, or named by the
   schema or a sample. *Unusual* values, such as a string of 280 characters, are often allowed only by oversight.
-- A *problem* is something that went wrong with one object. A *proof* is a problem with a small *example* object and the
-  steps that reproduce it on a cluster. Each proof that is reported becomes a *finding*.
+- A *problem* is something that went wrong with one object. A *counterexample* is a problem with a small object and the
+  steps that reproduce it on a cluster. Each one that is reported becomes a *finding*.
 
 The test cannot see a mistake that the opposite direction undoes, such as two fields that are swapped both ways, and it
 cannot know that a loss is intended. docs/reference/versions.md has the rules and the other limits.

@@ -18,9 +18,9 @@ from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.tester.problems import (
     ABOUT_THE_RESULT,
     DIFFERENCES,
+    Counterexample,
     Problem,
     ProblemType,
-    Proof,
     without_trailing_wildcards,
 )
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest
@@ -33,17 +33,17 @@ _LESSER_WARNINGS: Final = (ProblemType.AMBIGUOUS_VALUE, ProblemType.UNUSUAL_VALU
 """The warnings that are left out if their field is also reported as lost or changed."""
 
 
-class Proven(NamedTuple):
-    """A ``proof`` and the ``test`` that found it. ``section`` is the proof's field, or a lost section around it."""
+class Confirmed(NamedTuple):
+    """A ``counterexample`` and its ``test``. ``section`` is its field, or a lost section around that."""
 
     test: RoundTripTest
-    proof: Proof
+    counterexample: Counterexample
     section: FieldPath
 
 
-def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
-    """Return the proofs of the tests of any CRDs in groups. Crashes come first, and then the order of `ProblemType`."""
-    groups: list[tuple[set[Hashable], list[Proven]]] = []
+def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Confirmed]]:
+    """Group the counterexamples of some tests. Crashes come first, and then the order of `ProblemType`."""
+    groups: list[tuple[set[Hashable], list[Confirmed]]] = []
     for test in tests:
         for cause_keys, members in _groups_of_test(test):
             related = [group for group in groups if group[0] & cause_keys]
@@ -53,17 +53,17 @@ def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
     return sorted((sorted(members, key=_rank) for _, members in groups), key=lambda members: _rank(members[0]))
 
 
-def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[Proven]]]:
+def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[Confirmed]]]:
     """Yield the small groups of a test, each after its cause keys.
 
     A small group is a single warning, or the errors of one category in one parent object.
     """
-    errors: dict[tuple[Hashable, FieldPath], list[Proven]] = defaultdict(list)
-    for proof in _distinct_proofs(test):
-        problem = proof.problem
-        member = Proven(test, proof, problem.named_field)
+    errors: dict[tuple[Hashable, FieldPath], list[Confirmed]] = defaultdict(list)
+    for counterexample in _distinct_counterexamples(test):
+        problem = counterexample.problem
+        member = Confirmed(test, counterexample, problem.named_field)
         if problem.rule.severity is not Severity.ERROR:
-            yield set(_warning_keys(test, proof)), [member]
+            yield set(_warning_keys(test, counterexample)), [member]
             continue
         category = _error_category(test, problem)
         if category == _LOSSES:
@@ -71,7 +71,7 @@ def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[P
         errors[category, member.section[:-1]].append(member)
     for (category, parent), members in errors.items():
         # A problem with a whole section comes first, since it is clearer than a problem deep inside the section.
-        members.sort(key=lambda member: len(member.proof.problem.field) - len(member.section))
+        members.sort(key=lambda member: len(member.counterexample.problem.field) - len(member.section))
         fields = frozenset(member.section[-1:] for member in members)
         # A bug in one direction shows on the round trips from both versions. A bug in the conversion of a Go type shows
         # wherever that type is used, which is recognized by the object's name and its declared fields.
@@ -80,7 +80,7 @@ def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[P
             category,
             fields,
             _type_name(parent),
-            _declared_fields(test, members[0].proof.problem, parent),
+            _declared_fields(test, members[0].counterexample.problem, parent),
         )
         yield {in_both_directions, in_shared_type}, members
 
@@ -109,27 +109,29 @@ def _type_name(parent: FieldPath) -> str:
     return "spec" if name.endswith("Spec") else name
 
 
-def _rank(member: Proven) -> tuple[bool, int, bool]:
-    """Return the sort key of a proof: crashes first, then by `ProblemType`, and within a type the status last.
+def _rank(member: Confirmed) -> tuple[bool, int, bool]:
+    """Return the sort key of a counterexample: crashes first, then by `ProblemType`, and within a type the status last.
 
     A loss in the status matters less, since a controller can write the status again.
     """
-    problem = member.proof.problem
+    problem = member.counterexample.problem
     is_crash = problem.rule.severity is Severity.ERROR and bool(member.test.crash_of(problem))
     return not is_crash, list(ProblemType).index(problem.rule), problem.field.is_within(STATUS)
 
 
-def _distinct_proofs(test: RoundTripTest) -> Iterator[Proof]:
-    """Yield the proofs to report for a test, without the proofs that are only a consequence of another problem.
+def _distinct_counterexamples(test: RoundTripTest) -> Iterator[Counterexample]:
+    """Yield the counterexamples to report for a test, without those that are only a consequence of another problem.
 
     A rejected result becomes the error ``result-rejected`` here if the conversion has never set the rejected field.
     """
     losses = [
-        proof.problem for proof in test.proofs.values() if proof.problem.rule in (*_GONE, ProblemType.VALUE_CHANGED)
+        counterexample.problem
+        for counterexample in test.counterexamples.values()
+        if counterexample.problem.rule in (*_GONE, ProblemType.VALUE_CHANGED)
     ]
-    varying = {field for rule, field, _ in test.proofs if rule is ProblemType.ORDER_VARIES}
-    for proof in test.proofs.values():
-        problem = proof.problem
+    varying = {field for rule, field, _ in test.counterexamples if rule is ProblemType.ORDER_VARIES}
+    for counterexample in test.counterexamples.values():
+        problem = counterexample.problem
         if problem.is_reordering and problem.field in varying:
             # The list was taken for reordered before later calls showed that its order is random.
             continue
@@ -137,11 +139,11 @@ def _distinct_proofs(test: RoundTripTest) -> Iterator[Proof]:
             continue
         if test.never_filled(problem):
             # No original object would have helped, so it is the conversion that fails to set the field.
-            yield proof._replace(
+            yield counterexample._replace(
                 problem=test.round_trip.rejection(ProblemType.RESULT_REJECTED, problem.field, problem.result)
             )
         else:
-            yield proof
+            yield counterexample
     if intermittent := test.round_trip.converter.intermittent:
         yield intermittent
 
@@ -167,21 +169,21 @@ def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:
     return is_consequence and loss.rule is ProblemType.VALUE_LOST and problem.field == loss.field
 
 
-def _warning_keys(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
+def _warning_keys(test: RoundTripTest, counterexample: Counterexample) -> Iterator[Hashable]:
     """Yield the cause keys of a warning. Warnings that share a key are reported together.
 
     All warnings of one rule share a key, with three exceptions. Unparsable values are grouped by their message, which
     has the advice. A moved value is grouped with the other fields that its example loses. An added value is grouped
     with the same field in objects that declare the same fields.
     """
-    problem = proof.problem
+    problem = counterexample.problem
     rule = problem.rule
     if rule is ProblemType.UNPARSABLE_VALUE:
         yield problem.message
         return
     yield rule, problem.named_field
     if rule is ProblemType.VALUE_MOVED:
-        yield from ((rule, field) for other, field, _ in proof.others if other in _GONE)
+        yield from ((rule, field) for other, field, _ in counterexample.others if other in _GONE)
     elif rule is ProblemType.VALUE_ADDED:
         yield problem.message, problem.field[-1:], _declared_fields(test, problem, problem.field[:-1])
     else:
@@ -203,7 +205,7 @@ def _declared_fields(test: RoundTripTest, problem: Problem, parent: FieldPath) -
 def _is_in_lost_section(test: RoundTripTest, problem: Problem) -> bool:
     """Return whether the `_lost_section` of a problem's field also loses a value that is not zero."""
     section = _lost_section(test, problem.field)
-    return any(rule is ProblemType.VALUE_LOST and other.is_within(section) for rule, other, _ in test.proofs)
+    return any(rule is ProblemType.VALUE_LOST and other.is_within(section) for rule, other, _ in test.counterexamples)
 
 
 def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
@@ -212,8 +214,8 @@ def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
     For example, that is ``spec.tls`` if both ``spec.tls.host`` and ``spec.tls.port`` are lost. Without such a section,
     the result is the field itself. A top-level field, such as ``spec``, is never returned for a field inside it.
     """
-    lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, ProblemType.ZERO_VALUE_LOST)}
-    changed = {other for rule, other, _ in test.proofs if rule is ProblemType.VALUE_CHANGED}
+    lost = {other for rule, other, _ in test.counterexamples if rule in (*_GONE, ProblemType.ZERO_VALUE_LOST)}
+    changed = {other for rule, other, _ in test.counterexamples if rule is ProblemType.VALUE_CHANGED}
     while field and len(field.parent) > 1:
         inside = [other for other in test.generator.exercised if other.is_within(field.parent)]
         if not inside or not all(other in changed or any(map(other.is_within, lost)) for other in inside):

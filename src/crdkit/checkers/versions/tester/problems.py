@@ -1,7 +1,7 @@
 """The rules that a conversion can break, and the records that describe a problem while the test is running.
 
-A `Problem` is what went wrong with one object. A `Proof` adds an example object and the `Step` records with which a
-client reproduces the problem on a cluster. Each proof that is reported becomes a finding.
+A `Problem` is what went wrong with one object. A `Counterexample` adds an example object and the `Step` records with
+which a client reproduces the problem on a cluster. Each counterexample that is reported becomes a finding.
 """
 
 import enum
@@ -237,7 +237,7 @@ def intermittent_failure(error: str) -> Problem:
     return Problem(ProblemType.CONVERSION_FAILS, ROOT, "the conversion fails only sometimes for the same object", error)
 
 
-class Proof(NamedTuple):
+class Counterexample(NamedTuple):
     """A ``problem``, an ``example`` object that has it, and the ``steps`` that show it on a server."""
 
     problem: Problem

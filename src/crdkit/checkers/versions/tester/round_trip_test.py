@@ -1,8 +1,8 @@
-"""Tests one round trip, such as v1, v2 and v1 again: sends objects along it, and keeps a proof of each problem.
+"""Tests one round trip, such as v1, v2 and v1 again: sends objects along it, and keeps their counterexamples.
 
 The ``run_`` methods are the stages of the test, and `RoundTripTest._test` handles one object. If the conversion fails,
 `failures` finds the cause, and the generator avoids that cause from then on. If the object comes back with a new
-problem, `controls` shrinks the object to a small example. The problem then becomes a warning if the value has only
+problem, `confirmation` shrinks the object to a small example. The problem then becomes a warning if the value has only
 moved to another field, or if the example sets two members of a union or needs an unusual value. The last two reasons
 never apply to a *sample*, which is one of the user's objects.
 """
@@ -20,13 +20,20 @@ from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.tester.compare.applies import Applies
-from crdkit.checkers.versions.tester.compare.confirmation import Prover, find_varying_orders
+from crdkit.checkers.versions.tester.compare.confirmation import Confirmer, find_varying_orders
 from crdkit.checkers.versions.tester.compare.edits import Edits
 from crdkit.checkers.versions.tester.compare.union_search import UnionSearch
 from crdkit.checkers.versions.tester.convert.round_trips import Failure, RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.generate import cases
 from crdkit.checkers.versions.tester.generate.objects import FULL, ObjectGenerator, Style
-from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, ProblemType, Proof
+from crdkit.checkers.versions.tester.problems import (
+    ABOUT_THE_RESULT,
+    DIFFERENCES,
+    Counterexample,
+    Key,
+    Problem,
+    ProblemType,
+)
 from crdkit.checkers.versions.tester.shrink.failures import Diagnosis
 
 _STYLES: Final = (
@@ -83,7 +90,7 @@ class RoundTripTest:
         self.round_trip: Final = round_trip
         self._samples = round_trip.in_first_version(samples)
         self.generator: Final = ObjectGenerator(round_trip.source, seed, self._samples, round_trip.unions)
-        self.proofs: Final[dict[Key, Proof]] = {}
+        self.counterexamples: Final[dict[Key, Counterexample]] = {}
         self.converted = 0
         """The number of objects that came back."""
         self.equivalent: Final[set[FieldPath]] = set()
@@ -100,14 +107,14 @@ class RoundTripTest:
         self._progress = progress
         self._diagnosis = Diagnosis(round_trip, self.generator)
         self._unions = UnionSearch(round_trip, self.generator, samples)
-        self._prover = Prover(round_trip, self.generator, self._unions)
+        self._confirmer = Confirmer(round_trip, self.generator, self._unions)
 
     async def run_random(self) -> None:
         """Test the user's objects, the smallest object, and random objects."""
         await self._unions.find_selectors()
         for sample in self._samples:
             await self._test(sample, is_generated=False)
-        self._sample_keys = set(self.proofs)
+        self._sample_keys = set(self.counterexamples)
         await self._test_until_converted(partial(self.generator.minimal, self.generator.root))
         for style in self._track(_STYLES):
             await self._test_until_converted(partial(self.generator.random, style))
@@ -125,7 +132,7 @@ class RoundTripTest:
                 await self._test_until_converted(generate)
         await self._fill_rejected_fields()
         await self._test_lists()
-        self._prover.is_trying_unusual_values = True
+        self._confirmer.is_trying_unusual_values = True
         for style in self._track(_UNUSUAL_STYLES):
             await self._test_until_converted(partial(self.generator.random, style))
         for node in self.generator.paths:
@@ -138,12 +145,12 @@ class RoundTripTest:
 
         This runs last, since the unions without a selector are discovered during the test.
         """
-        for key, proof in list(self.proofs.items()):
+        for key, counterexample in list(self.counterexamples.items()):
             if key in self._sample_keys:
                 continue
-            if warning := await self._unions.find_absent_member(proof.problem, proof.example):
-                del self.proofs[key]
-                self.proofs[warning.key] = proof._replace(problem=warning)
+            if warning := await self._unions.find_absent_member(counterexample.problem, counterexample.example):
+                del self.counterexamples[key]
+                self.counterexamples[warning.key] = counterexample._replace(problem=warning)
 
     async def _test_lists(self) -> None:
         """Test that lists keep their order, also if the request is repeated."""
@@ -161,13 +168,13 @@ class RoundTripTest:
         applies = Applies(self.round_trip, self.generator)
         for node in self._track(self.generator.paths):
             # A pruned field fails every apply and has been reported, so a failure without a field is then left out.
-            is_known = any(rule is ProblemType.RESULT_PRUNED for rule, _, _ in self.proofs)
+            is_known = any(rule is ProblemType.RESULT_PRUNED for rule, _, _ in self.counterexamples)
             if node.properties and not self.generator.is_excluded(node):
-                for proof in await applies.test(node):
-                    if proof.problem.field or not is_known:
-                        self.proofs.setdefault(proof.problem.key, proof)
+                for counterexample in await applies.test(node):
+                    if counterexample.problem.field or not is_known:
+                        self.counterexamples.setdefault(counterexample.problem.key, counterexample)
         if failure := await applies.test_without_metadata():
-            self.proofs[failure.problem.key] = failure
+            self.counterexamples[failure.problem.key] = failure
 
     async def run_edits(self, origin: RoundTripTest) -> None:
         """Test that edits survive, for objects that were written in the first version of ``origin``. See `edits`.
@@ -182,11 +189,11 @@ class RoundTripTest:
             if not origin.round_trip.accepts(obj):
                 continue
             for edit in await edits.failing_edits(obj):
-                reported = (field for rule, field, _ in self.proofs if rule in explaining)
+                reported = (field for rule, field, _ in self.counterexamples if rule in explaining)
                 if any(edit.field.is_within(field) for field in reported):
                     continue
-                if proof := await edits.prove(obj, edit):
-                    self.proofs.setdefault(proof.problem.key, proof)
+                if counterexample := await edits.confirm(obj, edit):
+                    self.counterexamples.setdefault(counterexample.problem.key, counterexample)
 
     def lost_enum_values(self, problem: Problem) -> list[str]:
         """Return the tested values of a problem's enum that have never come back, as JSON texts.
@@ -220,7 +227,7 @@ class RoundTripTest:
         """
         obj = self.generator.random(Style(density=1.0, several=0.0))
         for syntax in SYNTAXES:
-            if any(self.never_filled(proof.problem) for proof in self.proofs.values()):
+            if any(self.never_filled(counterexample.problem) for counterexample in self.counterexamples.values()):
                 conversions = await self.round_trip.run(self.generator.in_syntax(obj, syntax))
                 if not conversions.failure:
                     self._note_filled(conversions)
@@ -262,13 +269,13 @@ class RoundTripTest:
         previous = None
         while repeated < _MAX_REPEATED_FAILURES and not self._is_hopeless():
             obj = generate()
-            known = len(self.proofs)
+            known = len(self.counterexamples)
             if obj is None or obj == previous or not self.round_trip.accepts(obj):
                 return
             if await self._test(obj, is_generated=True):
                 return
             previous = obj
-            if len(self.proofs) == known:
+            if len(self.counterexamples) == known:
                 repeated += 1
                 self._repeated_failures += 1
                 if not self.converted:
@@ -281,7 +288,7 @@ class RoundTripTest:
         return not self.converted and self._repeated_failures >= _MAX_FAILURES_WITHOUT_RESULT
 
     async def _test(self, obj: JsonObject, *, is_generated: bool) -> bool:
-        """Send a valid object along the round trip, and keep a proof of each new problem.
+        """Send a valid object along the round trip, and keep a counterexample of each new problem.
 
         Return False if the caller should generate another object in its place: if the conversion fails, or if the
         object turns out to set two members of a union. ``is_generated`` is False for a sample.
@@ -298,22 +305,24 @@ class RoundTripTest:
         self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
         self._note_filled(conversions)
         self._note_returned(obj, conversions)
-        problems = await self._prover.losses.find(obj, conversions) + self.round_trip.invalid_results(obj, conversions)
-        # A random order looks like changed items, so it must be known before the problems are proven.
+        problems = await self._confirmer.losses.find(obj, conversions) + self.round_trip.invalid_results(
+            obj, conversions
+        )
+        # A random order looks like changed items, so it must be known before the problems are confirmed.
         if self._new_problems(problems, obj):
             await self._test_order(obj, conversions)
         new = self._new_problems(problems, obj)
         # The problems must be reported even if the test ends before their objects have shrunk.
         for problem in new:
-            self.proofs[problem.key] = Proof(problem, obj, self.round_trip.steps(problem.rule))
+            self.counterexamples[problem.key] = Counterexample(problem, obj, self.round_trip.steps(problem.rule))
         for index, problem in enumerate(new):
-            proof = await self._prover.prove(problem, obj, is_generated=is_generated)
-            del self.proofs[problem.key]
-            self.proofs.setdefault(proof.problem.key, proof)
+            counterexample = await self._confirmer.confirm(problem, obj, is_generated=is_generated)
+            del self.counterexamples[problem.key]
+            self.counterexamples.setdefault(counterexample.problem.key, counterexample)
             # The object has turned out to be meaningless, so its remaining problems prove nothing.
-            if proof.problem.rule is ProblemType.INVALID_UNION:
-                for unproven in new[index + 1 :]:
-                    del self.proofs[unproven.key]
+            if counterexample.problem.rule is ProblemType.INVALID_UNION:
+                for unconfirmed in new[index + 1 :]:
+                    del self.counterexamples[unconfirmed.key]
                 return False
         self.generator.record(obj)
         return True
@@ -321,7 +330,9 @@ class RoundTripTest:
     def _new_problems(self, problems: list[Problem], obj: JsonObject) -> list[Problem]:
         """Return the ``problems`` of an object that are not known yet, one for each key."""
         unknown = (
-            other for other in problems if other.key not in self.proofs and other.key not in self._prover.unusual_keys
+            other
+            for other in problems
+            if other.key not in self.counterexamples and other.key not in self._confirmer.unusual_keys
         )
         return list({other.key: other for other in unknown if not self._may_be_reordered(other, obj)}.values())
 
@@ -333,7 +344,7 @@ class RoundTripTest:
         """
         if problem.rule in ABOUT_THE_RESULT:
             return False
-        for rule, field, _ in self.proofs:
+        for rule, field, _ in self.counterexamples:
             if rule is ProblemType.ORDER_VARIES and problem.field.is_within(field):
                 if problem.field == field:
                     return problem.is_reordering
@@ -345,18 +356,21 @@ class RoundTripTest:
     async def _test_order(self, obj: JsonObject, conversions: RoundTripResult) -> None:
         """Repeat a round trip, and note the lists whose order varies."""
         for problem in await find_varying_orders(self.round_trip, obj, conversions):
-            if problem.key not in self.proofs:
-                self.proofs[problem.key] = await self._prover.smallest(problem, obj)
+            if problem.key not in self.counterexamples:
+                self.counterexamples[problem.key] = await self._confirmer.smallest(problem, obj)
 
     async def _explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> None:
-        """Keep a proof for each cause of a failed conversion. A field gets at most one ``unparsable-value`` warning."""
+        """Keep a counterexample for each cause of a failure. A field gets at most one ``unparsable-value`` warning."""
         # The failure must be reported even if the test ends before its cause is found.
         unexplained = self._diagnosis.unexplained(obj, failure)
-        is_first = self.proofs.setdefault(unexplained.problem.key, unexplained) is unexplained
-        proofs = await self._diagnosis.explain(obj, failure, is_generated=is_generated)
+        is_first = self.counterexamples.setdefault(unexplained.problem.key, unexplained) is unexplained
+        counterexamples = await self._diagnosis.explain(obj, failure, is_generated=is_generated)
         if is_first:
-            del self.proofs[unexplained.problem.key]
-        unparsable = {field for rule, field, _ in self.proofs if rule is ProblemType.UNPARSABLE_VALUE}
-        for proof in proofs:
-            if proof.problem.rule is not ProblemType.UNPARSABLE_VALUE or proof.problem.field not in unparsable:
-                self.proofs.setdefault(proof.problem.key, proof)
+            del self.counterexamples[unexplained.problem.key]
+        unparsable = {field for rule, field, _ in self.counterexamples if rule is ProblemType.UNPARSABLE_VALUE}
+        for counterexample in counterexamples:
+            if (
+                counterexample.problem.rule is not ProblemType.UNPARSABLE_VALUE
+                or counterexample.problem.field not in unparsable
+            ):
+                self.counterexamples.setdefault(counterexample.problem.key, counterexample)

@@ -1,8 +1,8 @@
 """Tests the conversion of one CRD on all round trips between its versions.
 
 A round trip is the versions that an object goes through, such as v1, v2 and v1 again. `ConversionTest` runs a
-`RoundTripTest` for each round trip, and turns the proofs that they collect into findings. A *gap* is a finding which
-says that the test is incomplete, so that a test that has checked nothing cannot pass.
+`RoundTripTest` for each round trip, and turns the counterexamples that they collect into findings. A *gap* is a finding
+which says that the test is incomplete, so that a test that has checked nothing cannot pass.
 """
 
 import time
@@ -27,8 +27,8 @@ from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.convert.conversions import TimedConverter, Unreachable
 from crdkit.checkers.versions.tester.convert.round_trips import RoundTrip, write_errors
-from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause
-from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, ProblemType, Proof
+from crdkit.checkers.versions.tester.grouping import Confirmed, group_by_cause
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Counterexample, Problem, ProblemType
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport, FindingRecord
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count_steps
 
@@ -95,7 +95,11 @@ def report_together(tests: Sequence[ConversionTest], deadline: float) -> list[Co
         with limits.enforce(deadline + _GROUPING_SECONDS):
             groups = group_by_cause(round_trips)
     except limits.LimitReached:
-        singles = ([Proven(test, proof, ROOT)] for test in round_trips for proof in test.proofs.values())
+        singles = (
+            [Confirmed(test, counterexample, ROOT)]
+            for test in round_trips
+            for counterexample in test.counterexamples.values()
+        )
         groups = list(islice(singles, _MAX_UNGROUPED))
         gaps.append(_gap(ProblemType.NOT_TESTED, "there are too many findings to report"))
     reports = []
@@ -194,7 +198,7 @@ class ConversionTest:
             self._gaps = [_gap(ProblemType.NOT_TESTED, f"{limit} ended the test")]
         except Unreachable as error:
             message = "the webhook stopped responding"
-            if not any(test.converted or test.proofs for test in tests):
+            if not any(test.converted or test.counterexamples for test in tests):
                 message = "the webhook cannot be reached"
                 self.unreachable = str(error)
             self._gaps = [_gap(ProblemType.NOT_TESTED, message, str(error))]
@@ -273,9 +277,9 @@ def _gap(rule: ProblemType, message: str, result: str = "", severity: Severity =
     return FindingRecord(ConversionFinding(rule.id, severity, "", "", message, {}, (), result))
 
 
-def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) -> FindingRecord:
-    """Return the finding for a proof, with remarks about a crash and about the enum values that are always lost."""
-    problem = proof.problem
+def _finding(test: RoundTripTest, counterexample: Counterexample, section: FieldPath, cause: int) -> FindingRecord:
+    """Return the finding for a counterexample, with remarks about a crash and enum values that are always lost."""
+    problem = counterexample.problem
     version = test.round_trip.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
     lost_values = test.lost_enum_values(problem)
     result = problem.result
@@ -294,8 +298,8 @@ def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) 
         version.name,
         field_text(problem.field),
         message,
-        proof.example,
-        proof.steps,
+        counterexample.example,
+        counterexample.steps,
         result,
         problem.field,
         file,

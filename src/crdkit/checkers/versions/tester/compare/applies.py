@@ -18,7 +18,7 @@ from crdkit.apiserver.managedfields import kinds
 from crdkit.checkers.samples.nodes import Node, size_of
 from crdkit.checkers.versions.tester.convert.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.generate.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, ProblemType, Proof, Step
+from crdkit.checkers.versions.tester.problems import Counterexample, Problem, ProblemType, Step
 from crdkit.checkers.versions.tester.shrink.shrinking import shrink
 
 _TIME: Final = "2025-01-01T00:00:00Z"
@@ -44,10 +44,10 @@ class Applies:
         other = round_trip.other.version
         self._other = kinds.custom(other, kinds.CRDVersions(other, round_trip.converter.convert))
 
-    async def test(self, node: Node) -> list[Proof]:
+    async def test(self, node: Node) -> list[Counterexample]:
         """Leave out, in turn, each subfield of ``node`` that a stored object always has, and return the failures.
 
-        If the apply fails even with all fields, the result is one proof for the whole object.
+        If the apply fails even with all fields, the result is one counterexample for the whole object.
         """
         field = self._generator.paths[node]
         names = [name for name in node.subfields if isinstance(name, str) and self._can_be_missing(field, name)]
@@ -60,10 +60,10 @@ class Applies:
         second_objects = [obj, *(self._without(obj, field / name) for name in names)]
         complete_error, *errors = await self._apply(obj, second_objects, field)
         if complete_error:
-            return [await self._prove(obj, ROOT)]
-        return [await self._prove(obj, field / name) for name, error in zip(names, errors, strict=True) if error]
+            return [await self._confirm(obj, ROOT)]
+        return [await self._confirm(obj, field / name) for name, error in zip(names, errors, strict=True) if error]
 
-    async def test_without_metadata(self) -> Proof | None:
+    async def test_without_metadata(self) -> Counterexample | None:
         """Let a field manager that owns a label change to the other version, and return the failure if there is one.
 
         The server removes all of ``metadata`` with that label, and converts what is left.
@@ -90,7 +90,7 @@ class Applies:
             Step("apply", source, labeled, "and a label"),
             Step("apply", other, converted, "and that label"),
         )
-        return Proof(Problem(ProblemType.METADATA_REQUIRED, METADATA, message, error), sent, steps)
+        return Counterexample(Problem(ProblemType.METADATA_REQUIRED, METADATA, message, error), sent, steps)
 
     def _small_object(self) -> JsonObject | None:
         """Return a small valid object with a field that its creator can own, or None if there is none."""
@@ -179,8 +179,8 @@ class Applies:
                 errors.append(self._describe(error))
         return errors
 
-    async def _prove(self, obj: JsonObject, field: FieldPath) -> Proof:
-        """Return the proof that an apply fails without ``field``, or with all fields if ``field`` is empty."""
+    async def _confirm(self, obj: JsonObject, field: FieldPath) -> Counterexample:
+        """Return the counterexample that an apply fails without ``field``, or with all fields if ``field`` is empty."""
 
         async def fails(candidate: JsonObject) -> bool:
             if not self._round_trip.accepts(candidate):
@@ -206,7 +206,7 @@ class Applies:
             Step("apply", source),
             Step("apply", source, second, detail),
         )
-        return Proof(Problem(ProblemType.APPLY_FAILS, field, message, error), smallest, steps)
+        return Counterexample(Problem(ProblemType.APPLY_FAILS, field, message, error), smallest, steps)
 
 
 def _is_atomic_list(node: Node) -> bool:

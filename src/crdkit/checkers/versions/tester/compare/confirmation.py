@@ -1,9 +1,9 @@
-"""The checks that a problem must pass before it is reported as an error, and the `Prover` that runs most of them.
+"""The checks that a problem must pass before it is reported as an error, and the `Confirmer` that runs most of them.
 
 A value that seems lost or changed can have other explanations: the order of a list is random, the value has moved to
 another field, the object sets two members of a union, or a value that no user would write is to blame. Each check
 repeats a request, or sends a *variant* of the object in which one value is different, and looks at what changes in the
-result. A *proof* is a problem with the smallest example object that still has it.
+result. A *counterexample* is a problem with the smallest example object that still has it.
 """
 
 from collections.abc import Iterator
@@ -20,12 +20,19 @@ from crdkit.checkers.versions.tester.convert.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.convert.round_trips import RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.generate.elements import Element, root_element
 from crdkit.checkers.versions.tester.generate.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, ProblemType, Proof
+from crdkit.checkers.versions.tester.problems import (
+    ABOUT_THE_RESULT,
+    DIFFERENCES,
+    Counterexample,
+    Key,
+    Problem,
+    ProblemType,
+)
 from crdkit.checkers.versions.tester.shrink.shrinking import shrink, shrink_values
 
 
-class Prover:
-    """Turns a problem of one object into a proof with a small example, after the checks of this module."""
+class Confirmer:
+    """Turns a problem of one object into a counterexample with a small example, after the checks of this module."""
 
     def __init__(self, round_trip: RoundTrip, generator: ObjectGenerator, unions: UnionSearch) -> None:
         self._round_trip = round_trip
@@ -61,60 +68,62 @@ class Prover:
         """Return whether ``obj`` has a problem with the same rule, field and message as ``problem``."""
         return problem.key in (await self._recheck(problem, obj) or {})
 
-    async def smallest(self, problem: Problem, obj: JsonObject, *, may_move: bool = True) -> Proof:
-        """Return the proof of a problem of ``obj``, with an example from which nothing more can be removed.
+    async def smallest(self, problem: Problem, obj: JsonObject, *, may_move: bool = True) -> Counterexample:
+        """Return the counterexample of a problem of ``obj``, with an example from which nothing more can be removed.
 
         If ``may_move`` is False, the object is not shrunk to an example whose value comes back in another field.
         """
-        proof = Proof(problem, obj, self._round_trip.steps(problem.rule))
+        counterexample = Counterexample(problem, obj, self._round_trip.steps(problem.rule))
 
         async def shows(candidate: JsonObject) -> bool:
-            nonlocal proof
+            nonlocal counterexample
             found = await self._recheck(problem, candidate) or {}
             if problem.key not in found:
                 return False
             if not may_move and await self._moves.destination(candidate, found[problem.key].path):
                 return False
-            proof = Proof(found[problem.key], candidate, proof.steps, frozenset(found))
+            counterexample = Counterexample(found[problem.key], candidate, counterexample.steps, frozenset(found))
             return True
 
         await shrink(self._generator, obj, shows, problem.path)
         # Nothing could be removed, so the other problems of the example have not been recorded yet.
-        if proof.example is obj:
+        if counterexample.example is obj:
             await shows(obj)
-        return proof
+        return counterexample
 
-    async def prove(self, problem: Problem, obj: JsonObject, *, is_generated: bool) -> Proof:
-        """Shrink ``obj`` to an example of a problem, and return the proof, whose rule may have become a warning.
+    async def confirm(self, problem: Problem, obj: JsonObject, *, is_generated: bool) -> Counterexample:
+        """Shrink ``obj`` to a counterexample for a problem, whose rule may have become a warning.
 
         The checks are, in order: whether the value has only moved to another field, whether the problem shows in every
         call, whether it needs two members of a union, and whether it needs an unusual value. The last two are skipped
         unless ``is_generated``, since whatever the user's own object sets must survive.
         """
-        proof = await self.smallest(problem, obj)
-        if move := await self._moves.explain(proof.problem, proof.example):
+        counterexample = await self.smallest(problem, obj)
+        if move := await self._moves.explain(counterexample.problem, counterexample.example):
             # A value may move in the smallest object and yet be lost in the original. For example, only the first item
             # of a list moves, and shrinking has removed the others. The loss is then shrunk again, without moves.
-            is_source = await self._moves.destination(proof.example, move.path) is not None
+            is_source = await self._moves.destination(counterexample.example, move.path) is not None
             if not is_source or await self._moves.destination(obj, problem.path):
-                return proof._replace(problem=move)
-            proof = await self.smallest(problem, obj, may_move=False)
-        problem = proof.problem
+                return counterexample._replace(problem=move)
+            counterexample = await self.smallest(problem, obj, may_move=False)
+        problem = counterexample.problem
         if problem.rule in DIFFERENCES:
             for _ in range(REPETITIONS):
-                if not await self._shows(problem, proof.example):
-                    return proof._replace(problem=problem._replace(result=f"{problem.result}, but not in every call"))
-        if is_generated and (warning := await self._unions.find_rival(problem, proof.example)):
-            return proof._replace(problem=warning)
-        is_unusual = is_generated and await self._needs_unusual_value(problem, proof.example)
-        example = await shrink_values(self._generator, proof.example, partial(self._shows, problem))
-        if example != proof.example:
+                if not await self._shows(problem, counterexample.example):
+                    return counterexample._replace(
+                        problem=problem._replace(result=f"{problem.result}, but not in every call")
+                    )
+        if is_generated and (warning := await self._unions.find_rival(problem, counterexample.example)):
+            return counterexample._replace(problem=warning)
+        is_unusual = is_generated and await self._needs_unusual_value(problem, counterexample.example)
+        example = await shrink_values(self._generator, counterexample.example, partial(self._shows, problem))
+        if example != counterexample.example:
             found = await self._recheck(problem, example) or {}
             problem = found.get(problem.key, problem)
         if is_unusual:
             message = f"{problem.message}, but only with unusual values"
             problem = problem._replace(rule=ProblemType.UNUSUAL_VALUE, message=message)
-        return proof._replace(problem=problem, example=example)
+        return counterexample._replace(problem=problem, example=example)
 
     async def _needs_unusual_value(self, problem: Problem, example: JsonObject) -> bool:
         """Return whether a problem is an error that its smallest ``example`` has only because of an unusual value.

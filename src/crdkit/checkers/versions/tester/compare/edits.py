@@ -19,7 +19,7 @@ from crdkit.checkers.comparison import show
 from crdkit.checkers.versions.tester.convert.round_trips import RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.generate.elements import Element
 from crdkit.checkers.versions.tester.generate.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, ProblemType, Proof, Step
+from crdkit.checkers.versions.tester.problems import Counterexample, Problem, ProblemType, Step
 from crdkit.checkers.versions.tester.shrink.shrinking import shrink
 
 
@@ -69,8 +69,8 @@ class Edits:
                 edits += [Edit(result.problem.field, change) for result in await self._try(view, level, change)]
         return list(dict.fromkeys(edits))
 
-    async def prove(self, obj: JsonObject, edit: Edit) -> Proof | None:
-        """Return the proof that an edit goes wrong when no other field is edited, or None if it then works."""
+    async def confirm(self, obj: JsonObject, edit: Edit) -> Counterexample | None:
+        """Return the counterexample that an edit goes wrong when no other field is edited, or None if it then works."""
         result = await self._try_alone(obj, edit)
         if result is None:
             return None
@@ -87,7 +87,7 @@ class Edits:
         if self._origin is self._round_trip:
             steps += self._round_trip.visit_steps()
         steps.append(Step("update", version, result.edited, f"with {show(result.value)} in {format_path(edit.field)}"))
-        return Proof(result.problem, smallest, (*steps, *self._round_trip.visit_steps(), Step("get", version)))
+        return Counterexample(result.problem, smallest, (*steps, *self._round_trip.visit_steps(), Step("get", version)))
 
     async def _view(self, obj: JsonObject) -> JsonObject | None:
         """Return an object as the editing client reads it, or None if the conversion fails or changes no annotation."""

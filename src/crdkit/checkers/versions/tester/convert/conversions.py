@@ -18,7 +18,7 @@ from crdkit.apiserver.http_client import UnusableResponse
 from crdkit.apiserver.webhooks.caller import CallFailed, ConnectFailed, ErrorResponse
 from crdkit.checkers.limits import OutOfTime
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
-from crdkit.checkers.versions.tester.problems import Proof, Step, intermittent_failure
+from crdkit.checkers.versions.tester.problems import Counterexample, Step, intermittent_failure
 
 REPETITIONS: Final = 12
 """How often a request is repeated to see whether its result varies.
@@ -62,9 +62,8 @@ class TimedConverter:
         """Whether the time limit has interrupted a call of the user's function."""
         self.last_failure: tuple[JsonObject, str] | None = None
         """The object and the error of the latest call, if that has failed."""
-        self.intermittent: Proof | None = None
-        """The proof for the first failed call that succeeded when it was repeated. `convert` has returned that success.
-        """
+        self.intermittent: Counterexample | None = None
+        """The first failed call that succeeded when it was repeated. `convert` has returned that success."""
         self.locations: Final[dict[str, tuple[str, int]]] = {}
         """The file and the line at which the user's function raised an exception, by the message of the failure."""
         self.crashes: Final[dict[str, str]] = {}
@@ -87,7 +86,7 @@ class TimedConverter:
                 source = obj["apiVersion"].rpartition("/")[2]
                 target = api_version.rpartition("/")[2]
                 steps = (Step("create", source), Step("get", target))
-                self.intermittent = Proof(intermittent_failure(str(error)), obj, steps)
+                self.intermittent = Counterexample(intermittent_failure(str(error)), obj, steps)
             return converted
 
     async def _retry(self, obj: JsonObject, api_version: str) -> JsonObject | None:

@@ -18,7 +18,7 @@ from crdkit.checkers.versions.tester.convert.round_trips import Failure, RoundTr
 from crdkit.checkers.versions.tester.generate.elements import Element, all_elements, root_element
 from crdkit.checkers.versions.tester.generate.field_values import undeclared_path
 from crdkit.checkers.versions.tester.generate.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, ProblemType, Proof, intermittent_failure
+from crdkit.checkers.versions.tester.problems import Counterexample, Problem, ProblemType, intermittent_failure
 from crdkit.checkers.versions.tester.shrink.repairs import (
     MAX_ELEMENTS,
     Repair,
@@ -36,19 +36,19 @@ class Diagnosis:
         self._round_trip = round_trip
         self._generator = generator
 
-    def unexplained(self, obj: JsonObject, failure: Failure) -> Proof:
-        """Return the proof of a failure whose cause is not known."""
+    def unexplained(self, obj: JsonObject, failure: Failure) -> Counterexample:
+        """Return the counterexample of a failure whose cause is not known."""
         message = f"the conversion {failure.direction} fails"
-        return self._proof(Problem(ProblemType.CONVERSION_FAILS, ROOT, message, failure.message), obj)
+        return self._counterexample(Problem(ProblemType.CONVERSION_FAILS, ROOT, message, failure.message), obj)
 
-    async def explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> list[Proof]:
-        """Return a proof for each field that makes the conversion of ``obj`` fail as it did."""
+    async def explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> list[Counterexample]:
+        """Return a counterexample for each field that makes the conversion of ``obj`` fail as it did."""
         is_stable = await self._has_stable_message(obj, failure)
         smallest = await self._shrink(obj, failure, is_stable=is_stable)
         for _ in range(REPETITIONS):
             repeated = await self._round_trip.failure(smallest)
             if repeated is None:
-                return [self._proof(intermittent_failure(failure.message), smallest)]
+                return [self._counterexample(intermittent_failure(failure.message), smallest)]
             failure = repeated
         # If the error lists all bad items or has an index, removing any item changes the message, so shrinking has kept
         # them all. Start again with a single item that fails.
@@ -60,27 +60,29 @@ class Diagnosis:
         if len(self._generator.elements(smallest)) > MAX_ELEMENTS:
             return [self.unexplained(smallest, failure)]
         if is_generated and (problem := await self._explain_by_undeclared_fields(smallest, failure)):
-            return [self._proof(problem, smallest)]
+            return [self._counterexample(problem, smallest)]
         repaired, repairs = await RepairSearch(self._round_trip, self._generator).repair(
             smallest, failure, is_stable=is_stable
         )
-        proofs = [await self._confirm(repaired, repair, is_generated=is_generated) for repair in repairs]
-        found = list(filter(None, proofs)) or [await self._exclude(smallest, failure, is_generated=is_generated)]
-        return [self._with_sample_advice(proof) for proof in found]
+        counterexamples = [await self._confirm(repaired, repair, is_generated=is_generated) for repair in repairs]
+        found = list(filter(None, counterexamples)) or [
+            await self._exclude(smallest, failure, is_generated=is_generated)
+        ]
+        return [self._with_sample_advice(counterexample) for counterexample in found]
 
-    def _with_sample_advice(self, proof: Proof) -> Proof:
-        """Return a proof with the advice to add a sample, if its example has made-up content in an opaque field.
+    def _with_sample_advice(self, counterexample: Counterexample) -> Counterexample:
+        """Add the advice to supply a sample, if a counterexample has made-up content in an opaque field.
 
         The conversion may parse that content only for some values of another field, such as ``type``. The failure then
         looks like a crash on that type, and only real content can show whether it is.
         """
-        opaque = [element for element in self._generator.elements(proof.example) if element.node.is_opaque]
+        opaque = [element for element in self._generator.elements(counterexample.example) if element.node.is_opaque]
         made_up = next(filter(self._generator.is_made_up, opaque), None)
-        if made_up is None or proof.problem.rule is not ProblemType.CONVERSION_FAILS:
-            return proof
-        sample = f"a {proof.example['apiVersion']} sample like the example, with real content"
+        if made_up is None or counterexample.problem.rule is not ProblemType.CONVERSION_FAILS:
+            return counterexample
+        sample = f"a {counterexample.example['apiVersion']} sample like the example, with real content"
         advice = f"{made_up.field} is made up; if the conversion reads it, add {sample}"
-        return proof._replace(problem=proof.problem._replace(advice=advice))
+        return counterexample._replace(problem=counterexample.problem._replace(advice=advice))
 
     async def _shrink(self, obj: JsonObject, failure: Failure, *, is_stable: bool) -> JsonObject:
         """Return a smallest object that fails with the same message, or in the same direction unless ``is_stable``."""
@@ -106,8 +108,8 @@ class Diagnosis:
         absent = absent_fields(all_elements(self._generator.root, obj))
         return {element.field for element in absent if self._generator.avoids(element.node, ABSENT)}
 
-    def _proof(self, problem: Problem, obj: JsonObject) -> Proof:
-        return Proof(problem, obj, self._round_trip.steps(problem.rule))
+    def _counterexample(self, problem: Problem, obj: JsonObject) -> Counterexample:
+        return Counterexample(problem, obj, self._round_trip.steps(problem.rule))
 
     async def _fails(self, obj: JsonObject) -> bool:
         return self._round_trip.accepts(obj) and await self._round_trip.failure(obj) is not None
@@ -129,10 +131,10 @@ class Diagnosis:
                 return _unparsable(element, failure, "convert undeclared fields, or stop preserving them")
         return None
 
-    async def _confirm(self, repaired: JsonObject, repair: Repair, *, is_generated: bool) -> Proof | None:
-        """Undo one repair in an object that converts. Return the proof if the object then fails again, or else None.
+    async def _confirm(self, repaired: JsonObject, repair: Repair, *, is_generated: bool) -> Counterexample | None:
+        """Undo one repair in an object that converts. Return a counterexample if it then fails again, or else None.
 
-        The proof is a warning if the value is made up, and otherwise an error. The generator then avoids the value.
+        That is a warning if the value is made up, and otherwise an error. The generator then avoids the value.
         """
         element = repair.element
         example = paths.replace(repaired, element.path, element.value)
@@ -156,7 +158,7 @@ class Diagnosis:
                 element, failure, condition, is_sole_cause=await self._causes_failure_alone(example, element)
             )
         self._avoid(repair)
-        return self._proof(problem, example)
+        return self._counterexample(problem, example)
 
     async def _causes_failure_alone(self, obj: JsonObject, element: Element) -> bool:
         """Return whether an element causes a failure by itself, as opposed to in a combination with other fields.
@@ -199,19 +201,19 @@ class Diagnosis:
                 self._generator.use(element.node, values._replace(unusual=[]))
         self._generator.avoid(element.node, element.value)
 
-    async def _exclude(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> Proof:
-        """Return the proof of a failure that no repair avoids, and keep the suspected field out of random objects.
+    async def _exclude(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> Counterexample:
+        """Return a failure that no repair avoids, and keep the suspected field out of random objects.
 
         The suspect is the deepest optional field, preferably with a value that has not converted before. It is named as
         the cause if the object converts without it, and is excluded from all objects if it causes the failure by
-        itself. The proof becomes a warning if the error turns out to depend on a made-up value.
+        itself. The counterexample becomes a warning if the error turns out to depend on a made-up value.
         """
         elements = self._generator.elements(obj)
         optional = [element for element in elements if element.is_optional and isinstance(element.field[-1], str)]
         optional.sort(
             key=lambda element: (not self._generator.has_tested(element.node, element.value), len(element.path))
         )
-        proof = self.unexplained(obj, failure)
+        counterexample = self.unexplained(obj, failure)
         if optional:
             innermost = optional[-1]
             self._generator.isolated.add(innermost.node)
@@ -224,11 +226,11 @@ class Diagnosis:
                 needed = [innermost] if is_sole_cause else _innermost(optional)
                 elements = [inner for element in needed for inner in (element, *element.walk())]
                 problem = _caused_by(innermost, failure, "is set as in the example", is_sole_cause=is_sole_cause)
-                proof = self._proof(problem, obj)
+                counterexample = self._counterexample(problem, obj)
         for element in elements:
             if is_generated and await self._is_unparsable(obj, element, failure):
-                return self._proof(_unparsable(element, failure, "no value that it accepts was found"), obj)
-        return proof
+                return self._counterexample(_unparsable(element, failure, "no value that it accepts was found"), obj)
+        return counterexample
 
     async def _is_unparsable(self, obj: JsonObject, element: Element, failure: Failure) -> bool:
         """Return whether a failure is due to a made-up string or structure, although no other value helps.
