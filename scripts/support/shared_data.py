@@ -12,4 +12,4 @@ CEL_CONFORMANCE: Final = _MODULES / "cel-spec/tests/simple/testdata"
 GATEWAY_API: Final = _MODULES / "gateway-api"
 
 SHARED: Final = Path(os.environ.get("SHARED", ROOT.parent / "shared"))
-"""The maintainers' collection of CRDs and install manifests from about a hundred projects. See CONTRIBUTING.md."""
+"""The collection of CRDs and install manifests from about a hundred projects. See CONTRIBUTING.md."""

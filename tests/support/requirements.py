@@ -29,7 +29,7 @@ class Requirement(StrEnum):
     LOOP_DEVICES = "root and loop devices"
     REAL_CLUSTER = "a real cluster"
     ROOT = "root"
-    SHARED_DATA = "the maintainers' collection of public CRDs"
+    SHARED_DATA = "the collection of public CRDs"
     USER_NAMESPACES = "user namespaces"
 
     @property

@@ -75,7 +75,7 @@ def test_generator_fails_if_a_version_is_missing(tmp_path):
 
 @pytest.mark.parametrize("kube", VERSIONS, ids=str)
 def test_resources_agree_with_the_kubernetes_sources(kube):
-    """resources.txt is written by hand. It must have every stable kind, and no kind that the release has removed."""
+    """resources.txt is not generated. It must have every stable kind, and no kind that the release has removed."""
     types = json.loads(gzip.decompress((ROOT / f"scripts/data/{kube}.json.gz").read_bytes()))["types"]
     headings = {name: parse_entries(rows[0], kube)[0][0].options for name, rows in types.items()}
     listed = {kind.type_name: kind for kind in known_kinds(kube)}

@@ -1,4 +1,4 @@
-"""Builds transcripts by hand, for the cases that the small operators do not produce."""
+"""Builds transcripts directly, for the cases that the small operators do not produce."""
 
 from collections.abc import Sequence
 from typing import Any

@@ -107,7 +107,7 @@ def explore(
 ) -> None:
     """Report what an operator does after edits, names, neighbors, deletions, faults and upgrades (experimental).
 
-    This command is experimental: it rests on heuristics, and any minor release can change it.
+    This command is experimental: it rests on heuristics, and any release can change it.
 
     The operator runs many times, each time on a temporary, simulated cluster. Give the command that starts it as
     COMMAND, or use --exec to run it in place of the container in its own manifests.

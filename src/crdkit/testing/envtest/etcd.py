@@ -73,7 +73,7 @@ class _HealthServer(ThreadingTCPServer):
 class _HealthHandler(StreamRequestHandler):
     """Responds to the health checks (``GET /health``) that envtest sends to the fake etcd.
 
-    The request is parsed by hand, because importing `http.server` would slow down start-up.
+    The request is parsed here, because importing `http.server` would slow down start-up.
     """
 
     server: _HealthServer

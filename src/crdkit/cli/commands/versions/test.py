@@ -52,8 +52,8 @@ def test(
 ) -> None:
     """Test that the conversion between the versions of a CRD fails for no valid object, and loses nothing.
 
-    This command is experimental: it rests on heuristics, and any minor release can change it. In one webhook that was
-    new to it, 1 of 3 errors was a bug, and 2 were intended losses.
+    This command is experimental: it rests on heuristics, and any release can change it. It cannot know whether a loss
+    is intended.
 
     Generates objects in every served version, and sends them to each other version and back. Custom resources in the
     input are tested too. A CRD's conversion webhook is called unless --using is given. Its Service needs
