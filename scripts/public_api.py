@@ -1,6 +1,7 @@
 """Writes the snapshots of crdkit's public interfaces: ``python -m scripts.public_api``.
 
-``tests/stability`` compares them with the code. Before you change a stable part, read ``docs/stability.md``.
+``tests/stability`` compares them with the code. Change or remove a line only where users gain by it, and give the
+upgrade step in ``CHANGELOG.md``. ``docs/stability.md`` has the promises to users.
 """
 
 import ast

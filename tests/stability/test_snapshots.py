@@ -9,7 +9,10 @@ from tests.support.cli.commands import crdkit
 
 pytestmark = pytest.mark.slow
 
-ADVICE = "read docs/stability.md; if it allows the change, note it in CHANGELOG.md and run python -m scripts.public_api"
+ADVICE = (
+    "run python -m scripts.public_api. A changed or removed line also needs an upgrade step in CHANGELOG.md; "
+    "see the two promises in docs/stability.md"
+)
 
 
 @pytest.mark.parametrize("name", public_api.SNAPSHOTS)

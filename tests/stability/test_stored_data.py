@@ -1,4 +1,4 @@
-"""What earlier commits have stored keeps opening, and a newer format is rejected with nothing changed."""
+"""What users have stored keeps opening, and a newer format is rejected with nothing changed."""
 
 import asyncio
 import json
