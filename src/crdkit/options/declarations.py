@@ -133,8 +133,8 @@ class ServerOptions(TypedDict, total=False):
     pod_startup_time: Annotated[
         Duration,
         _cluster(
-            "How long a simulated pod takes to start, and a pod with a program at least takes to stop. "
-            "Tests written for a cluster may rely on these delays.",
+            "How long a simulated pod takes to start. A pod with a program of --exec also takes at least this long to "
+            "stop. Tests written for a cluster may rely on these delays.",
             default="500ms",
             where=_OWN,
             needs=("simulate",),
@@ -360,7 +360,7 @@ class Options(ServerOptions, total=False):
     etcd_shared: Annotated[
         Flag,
         _storage(
-            "Write to the etcd of a real cluster, and leave compaction to that.",
+            "Write to the etcd of a real cluster, and leave etcd's compaction to that cluster.",
             needs=("etcd_endpoints",),
         ),
     ]

@@ -43,7 +43,7 @@ def lint(  # noqa: PLR0913 (one parameter per option)
     """Check CRDs for errors that the API server would report, and for likely mistakes that it would accept.
 
     The rules for likely mistakes are experimental: they are heuristics, and any release can change their
-    findings. In five projects that were new to them, 17 of 18 warnings were true.
+    findings.
 
     Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
     Objects other than CRDs are skipped.
