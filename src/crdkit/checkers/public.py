@@ -17,8 +17,9 @@ from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.manifests import options
 from crdkit.checkers.manifests.parse import documents, hooks, identity
 from crdkit.checkers.manifests.parse.documents import Document, Input, NoInput
-from crdkit.checkers.manifests.parse.origin import Tool
+from crdkit.checkers.manifests.parse.origin import Origin, Tool
 from crdkit.checkers.report import escaping
+from crdkit.checkers.report.findings import Subject
 
 if TYPE_CHECKING:
     from crdkit.checkers.remote.client import Client as Client  # noqa: PLC0414 (for annotations)
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
 
 # ruff: noqa: PLC0415 (start-up time)
 
-__all__ = ["Document", "NoInput", "escaping", "hooks", "identity", "kubectl_apply", "options"]
+__all__ = ["Document", "NoInput", "Origin", "Subject", "escaping", "hooks", "identity", "kubectl_apply", "options"]
 
 
 def parse(data: bytes, file: str) -> Iterator[Document]:

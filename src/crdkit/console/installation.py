@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import partial
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, override
 
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apimachinery.gocompat import json
@@ -25,7 +24,6 @@ from crdkit.checkers.validate.applier import Applier
 from crdkit.console.crd_removal import custom_resources, needs_replacement, remove_crd
 from crdkit.testing.installation.installer import Installer
 from crdkit.testing.installation.order import is_crd
-from crdkit.testing.installation.steps import Delete
 from crdkit.testing.traces.facts import listed
 
 if TYPE_CHECKING:
@@ -48,8 +46,8 @@ class Installation:
     """
 
     def __init__(self, registry: Registry, simulation: Simulation | None) -> None:
-        self._registry = registry
-        self._simulation = simulation
+        self.registry = registry
+        self.simulation = simulation
         self._cluster = TargetCluster(registry)
         self._applied: dict[bytes, _Applied] = {}
         """The accepted manifests that the files still have, by their JSON text."""
@@ -68,21 +66,23 @@ class Installation:
 
     async def update(self, inputs: Sequence[Input]) -> None:
         """Install the manifests that are new, have changed or were rejected, and report the problems of all."""
-        applier = Applier(self._registry, FieldValidation.WARN, webhooks=False)  # An earlier one knows removed kinds.
+        applier = Applier(self.registry, FieldValidation.WARN, webhooks=False)  # An earlier one knows removed kinds.
         applier.cluster = self._cluster
         malformed = [item for item in inputs if not isinstance(item.document, Document)]
         self.report, _ = await applier.send(malformed)
         self.documents = {}
         documents = list(objects(inputs))
         for document in documents:
-            self._was_stored.setdefault(object_key(document.value), is_stored(self._registry, document))
+            self._was_stored.setdefault(object_key(document.value), is_stored(self.registry, document))
         await self._drop_outdated(documents, {item.file for item in malformed})
 
         hooks = list(filter(hook_events, documents))
         charts = {hook.origin for hook in hooks if _content(hook) not in self._finished_hooks}
-        installer = Installer(self._registry, self._simulation, partial(self._send, applier, charts), self._fail)
+        installer = _Installer(self, applier, charts)
+        installer.unchanged_charts = {hook.origin for hook in hooks} - charts
         steps = installer.steps(documents, exists=lambda document: self._was_stored[object_key(document.value)])
-        await installer.install([step for step in steps if not isinstance(step, Delete) or step.hook.origin in charts])
+        for hook, message, _ in (await installer.install(steps)).hook_failures:
+            self._fail(hook, message)
         errors = {finding.subject for finding in self.report.findings if finding.severity is Severity.ERROR}
         failed = [document for subject, document in self.documents.items() if subject in errors]
         self._finished_hooks = set(map(_content, hooks)) - set(map(_content, failed))
@@ -106,16 +106,16 @@ class Installation:
         for crd in filter(is_crd, documents):
             # Of two manifests for one CRD, the rejected one must not replace the other at every update.
             is_changed = object_key(crd.value) in self._crds.keys() - unchanged
-            if is_changed and await needs_replacement(self._registry, crd.value):
+            if is_changed and await needs_replacement(self.registry, crd.value):
                 await self._remove_crd(crd)
 
     async def _remove_crd(self, crd: Document) -> bool:
         """Delete a CRD, or report why not. Return whether it is gone."""
         try:
-            stored = custom_resources(self._registry, crd.value)
+            stored = custom_resources(self.registry, crd.value)
             others = [obj for obj in stored if obj["metadata"]["uid"] not in self._created]
             if not others:
-                await remove_crd(self._registry, crd.value)
+                await remove_crd(self.registry, crd.value)
                 return True
             cause = f"it has custom resources that did not come from the files: {listed(map(display_name, others))}"
         except (StatusError, TimeoutError) as error:
@@ -123,14 +123,14 @@ class Installation:
         self._fail(crd, f"the earlier {display_name(crd.value)} cannot be deleted: {cause}")
         return False
 
-    async def _send(self, applier: Applier, charts: set[Origin], documents: Sequence[Document]) -> list[JsonObject]:
+    async def send(self, applier: Applier, charts: set[Origin], documents: Sequence[Document]) -> list[JsonObject]:
         """Report on all ``documents``, send those that need it, and return the objects that were stored."""
         sent: dict[int, bool] = {}  # Whether the object existed before.
 
         def known(number: int) -> ValidationResult | None:
             response = self._known_response(documents[number], charts)
             if response is None:
-                sent[number] = is_stored(self._registry, documents[number])
+                sent[number] = is_stored(self.registry, documents[number])
             return response
 
         report, responses = await applier.send([Input(document.file, document) for document in documents], known)
@@ -153,7 +153,7 @@ class Installation:
         The hooks of the ``charts`` run again. They may need or delete the other objects, so missing ones are sent too.
         """
         applied, crd = self._applied.get(_content(document)), self._crd_of(document)
-        if document.origin in charts and (hook_events(document) or not is_stored(self._registry, document)):
+        if document.origin in charts and (hook_events(document) or not is_stored(self.registry, document)):
             return None
         if applied is None:
             return None
@@ -167,12 +167,28 @@ class Installation:
 
     def _crd_of(self, document: Document) -> CRD | None:
         resource = self._cluster.find(document.value)
-        return self._registry.crds.get(str(resource.info.group_resource)) if resource else None
+        return self.registry.crds.get(str(resource.info.group_resource)) if resource else None
 
     def _fail(self, document: Document, message: str) -> None:
         subject = Subject(document.file, len(self.report.findings))  # The message names the object.
         self.report.findings.append(Finding(subject, document.line(), Severity.ERROR, "", message))
         self.documents[subject] = document
+
+
+class _Installer(Installer):
+    """Runs one update of an installation. The hooks of the ``charts`` run again."""
+
+    keeps_going = True
+
+    def __init__(self, installation: Installation, applier: Applier, charts: set[Origin]) -> None:
+        super().__init__(installation.registry, installation.simulation)
+        self._installation = installation
+        self._applier = applier
+        self._charts = charts
+
+    @override
+    async def send(self, documents: Sequence[Document]) -> list[JsonObject]:
+        return await self._installation.send(self._applier, self._charts, documents)
 
 
 def _has_misspelled_copy(crd: Document, documents: Sequence[Document]) -> bool:

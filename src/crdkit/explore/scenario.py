@@ -25,10 +25,9 @@ from crdkit.checkers.manifests.parse import documents, hooks
 from crdkit.checkers.manifests.parse.documents import Document
 from crdkit.checkers.manifests.parse.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.checkers.report.formats import abbreviate
-from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
-from crdkit.testing.installation.order import by_kind
+from crdkit.testing import ManifestError, Rejected, Server
+from crdkit.testing.harness import WORKLOADS, by_kind, read_manifests, unmet_reason
 
-WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
 _KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore", "only"), list) | {
     "serviceAccount": str,
     "inCluster": bool,
@@ -120,7 +119,7 @@ class Condition(NamedTuple):
         if self.expression == "delete":
             return False
         if self.path is None:
-            return waiting.unmet_reason(self.expression or None, obj) is None
+            return unmet_reason(self.expression or None, obj) is None
         actual = get(obj, self.path)
         if actual is ABSENT:
             actual = None
@@ -408,7 +407,7 @@ def read(value: Any, directory: Path, reading: ReadOptions) -> list[Document]:
     """Return the objects in a path, a URL, an inline object, or a list of those. Raises `ManifestError`."""
     entries = value if isinstance(value, list) else [value]
     sources = [_narrowed(directory / str(entry)) if _is_path(entry) else entry for entry in entries]
-    return manifests.read(sources, lambda: reading, strict=False)
+    return read_manifests(sources, lambda: reading, strict=False)
 
 
 def _narrowed(path: Path) -> Path:

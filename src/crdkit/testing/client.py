@@ -2,10 +2,10 @@
 
 import builtins
 import time
-from collections.abc import Awaitable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
-from typing import Any, Final, Literal, TypedDict
+from typing import Any, Final, Literal, TypedDict, override
 from urllib.parse import urlencode
 
 from crdkit.apimachinery.gocompat import json
@@ -100,11 +100,8 @@ class Client:
             objects = [manifests.in_namespace(document, namespace) for document in objects]
 
         async def install(call_back: CallBack) -> builtins.list[JsonObject]:
-            def send(documents: Sequence[Document]) -> Awaitable[builtins.list[JsonObject]]:
-                return call_back(partial(self._apply_all, documents, strict=strict))
-
-            installer = Installer(backend.server.registry, backend.simulation, send)
-            return await installer.install(installer.steps(objects, has_webhook_servers=True))
+            installer = _Installer(self, backend, call_back, strict=strict)
+            return (await installer.install(installer.steps(objects, has_webhook_servers=True))).stored
 
         try:
             return backend.run_with_callbacks(install)
@@ -368,3 +365,17 @@ class Client:
 
 def _field_validation(strict: bool) -> str:
     return f"?fieldValidation={'Strict' if strict else 'Ignore'}"
+
+
+class _Installer(Installer):
+    """Sends objects through a client in the caller's thread, and raises `Rejected` at the first that fails."""
+
+    def __init__(self, client: Client, backend: Backend, call_back: CallBack, *, strict: bool) -> None:
+        super().__init__(backend.server.registry, backend.simulation)
+        self._apply_all = partial(client._apply_all, strict=strict)  # noqa: SLF001 (the same module)
+        self._call_back = call_back
+
+    @override
+    async def send(self, documents: Sequence[Document]) -> list[JsonObject]:
+        stored: list[JsonObject] = await self._call_back(partial(self._apply_all, documents))
+        return stored

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.explore.runs.installation import Installation
+from crdkit.explore.runs.installation import Installation, Paused, prepare
 from crdkit.testing import Rejected, manifests
 from crdkit.testing.monitor import MonitoredServer
 from crdkit.testing.server import backend_of
@@ -48,14 +48,12 @@ def read(*sources: Any) -> list[Any]:
     return manifests.read(sources, ReadOptions, strict=True) if sources else []
 
 
-def prepare(server: MonitoredServer, *setup: Any) -> Installation:
-    installation = Installation(backend_of(server))
-    installation.prepare(read(*setup), ())
-    return installation
+def prepared_for(server: MonitoredServer, *setup: Any) -> Paused:
+    return prepare(backend_of(server), read(*setup), ())
 
 
 def installer(server: MonitoredServer, *setup: Any, supervisor: Supervisor | None = None) -> Installation:
-    return prepare(server, *setup).for_run(supervisor or Supervisor())
+    return Installation(backend_of(server), prepared_for(server, *setup), supervisor or Supervisor())
 
 
 def names(server: MonitoredServer, kind: str) -> list[str]:
@@ -91,10 +89,10 @@ def test_an_invalid_object_does_not_hide_a_failed_webhook(server: MonitoredServe
 
 
 def test_dropped_fields_are_removed_in_every_run(server: MonitoredServer) -> None:
-    prepared = prepare(server, config_map("a", first="1"))
+    prepared = prepared_for(server, config_map("a", first="1"))
     server.checkpoint()
     for _ in range(2):
-        installation = prepared.for_run(Supervisor())
+        installation = Installation(backend_of(server), prepared, Supervisor())
         installation.apply([config_map("a", second="2")])
         installation.apply([config_map("a", third="3")])
         assert server.get("ConfigMap", "a")["data"] == {"third": "3"}

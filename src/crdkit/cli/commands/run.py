@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import takewhile
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 import click
 
@@ -20,6 +20,7 @@ from crdkit.apimachinery.meta.status import failure
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver import process
+from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.run import Address, Server
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.options import ReadOptions
@@ -248,20 +249,33 @@ async def _prepare(
     return True
 
 
-async def _install(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> None:
-    """Install the manifests, print their findings, and wait for the programs. Raises `Rejected` or `NotReady`."""
-    applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
+class _Installer(Installer):
+    """Prints the findings about the manifests, and stops after a step with an error."""
 
-    async def send(documents: Sequence[Document]) -> list[JsonObject]:
-        report, _ = await applier.send([Input(document.file, document) for document in documents])
+    def __init__(self, registry: Registry, simulation: Simulation | None) -> None:
+        super().__init__(registry, simulation)
+        self.applier = Applier(registry, FieldValidation.STRICT, webhooks=True)
+
+    @override
+    async def send(self, documents: Sequence[Document]) -> list[JsonObject]:
+        report, _ = await self.applier.send([Input(document.file, document) for document in documents])
         _check(report)
         return list(report.objects.values())
 
-    syntax_errors, _ = await applier.send([item for item in manifests if not isinstance(item.document, Document)])
+    @override
+    def announce(self, message: str) -> None:
+        _warn(message)
+
+
+async def _install(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> None:
+    """Install the manifests, print their findings, and wait for the programs. Raises `Rejected` or `NotReady`."""
+    installer = _Installer(server.registry, simulation)
+    syntax_errors, _ = await installer.applier.send(
+        [item for item in manifests if not isinstance(item.document, Document)]
+    )
     _check(syntax_errors)
     if simulation and simulation.programs:
         simulation.has_new_programs = True  # A --data-dir may have their pods already.
-    installer = Installer(server.registry, simulation, send, notify=_warn)
     await installer.install(installer.steps(list(objects(manifests))))
     if simulation and simulation.programs:
         await wait_for_programs(simulation)

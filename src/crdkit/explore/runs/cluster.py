@@ -12,7 +12,7 @@ from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.auth.user import MASTERS
 from crdkit.apiserver.settings import LOOPBACK
 from crdkit.checkers.manifests.parse.identity import object_key
-from crdkit.explore.runs.installation import Installation
+from crdkit.explore.runs.installation import prepare
 from crdkit.explore.runs.journal import Journal
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
@@ -21,8 +21,7 @@ from crdkit.options.syntax import parse_commands, parse_routes
 from crdkit.simulation.programs.options import resolve_routes
 from crdkit.simulation.supervision.restartable import RestartableCommand
 from crdkit.testing import Rejected, User
-from crdkit.testing.monitor import MonitoredServer
-from crdkit.testing.server import backend_of
+from crdkit.testing.harness import MonitoredServer, backend_of
 
 _OPERATOR: Final = User("operator", (MASTERS,))
 
@@ -48,8 +47,7 @@ class Cluster:
                 self.server.simulation.add_rules(setup.scenario.rules)
                 # The namespaces of later steps are left out, since an earlier step may create them.
                 samples = [obj for step in setup.scenario.steps[:2] for obj in step.applied]
-                self.installation = Installation(backend_of(self.server))
-                self.installation.prepare(release.documents, samples)
+                self.prepared = prepare(backend_of(self.server), release.documents, samples)
                 self.command = self._command(setup, cleanup) if release.command else None
             except (Rejected, ValueError, OSError) as error:
                 raise ExploreError(f"the setup failed: {error}") from error

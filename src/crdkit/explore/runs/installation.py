@@ -1,16 +1,14 @@
 """Installs the release of an exploration, in two halves, and applies the objects of its steps.
 
 Every run starts from a checkpoint of the server, and starts the operator itself. So the steps that need no operator run
-once, before the checkpoint, and a copy of that `Installation` runs the rest after each reset. A problem does not end an
-installation, so that one message has all of them.
+once, in `prepare`, before the checkpoint. After each reset, a new `Installation` runs the rest. A problem does not end
+an installation, so that one message has all of them.
 """
 
-import asyncio
-import copy
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Final, NamedTuple, Protocol
+from typing import NamedTuple, Protocol, override
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.status import StatusError, failure
@@ -19,20 +17,26 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.parse.documents import Document, DocumentText, Input
 from crdkit.checkers.manifests.parse.identity import GroupKind, group_kind, needs_operator, object_key
 from crdkit.checkers.public import hook_events
-from crdkit.checkers.report.findings import Severity, Subject
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.validate.applier import Applier, Outcome
-from crdkit.explore.scenario import WORKLOADS
-from crdkit.simulation.programs.ordering import has_program
 from crdkit.testing import Rejected
-from crdkit.testing.backend import Backend, CallBack
-from crdkit.testing.installation.installer import Installer, Send, WaitForOperator, split_by_crd
-from crdkit.testing.installation.order import by_kind, is_crd, is_webhook_configuration, partition
-from crdkit.testing.installation.steps import AfterPrograms, Apply, Step, runs_to_completion
+from crdkit.testing.harness import (
+    WORKLOADS,
+    Apply,
+    Backend,
+    CallBack,
+    HookFailure,
+    Installer,
+    Problem,
+    Step,
+    by_kind,
+    documents_in,
+    is_crd,
+    is_webhook_configuration,
+    partition,
+    split_by_crd,
+)
 
-_HOOK_SECONDS: Final = 60
-"""How long a hook may take. With Helm's five minutes, one that never ends would use up most of an exploration."""
-_READINESS_SECONDS: Final = 5
-"""How long post-install hooks wait for the programs. The supervisor gives up on a pod that is blocked for ten."""
 type _Split = Callable[[Sequence[Document]], tuple[list[Document], list[Document]]]
 
 
@@ -46,60 +50,134 @@ class Supervisor(Protocol):
         """Wait until the operator is at rest, and then until ``is_done``: briefly, unless that ``is_expected``."""
 
 
-class Rejection(NamedTuple):
-    """Why an object was not installed. The ``code`` is the server's, 404 for a missing CRD, or else 400."""
+class Paused(NamedTuple):
+    """An installation that has come to the start of the operator."""
 
-    message: str
-    subject: Subject | None = None
-    code: int = 400
+    applier: Applier
+    withheld: Sequence[Document]
+    """The objects that could not be applied yet. They are tried again just before the operator starts."""
+    remaining: Sequence[Step]
+    problems: Sequence[Problem | HookFailure]
+
+
+class _Installer(Installer):
+    """Adds every problem to its report."""
+
+    keeps_going = True
+    is_supervised = True
+    hook_seconds = 60  # With Helm's five minutes, a hook that never ends would use up most of an exploration.
+    readiness_seconds = 5  # The supervisor gives up on a pod that is blocked for ten.
+
+    def __init__(self, backend: Backend, applier: Applier) -> None:
+        super().__init__(backend.server.registry, backend.simulation)
+        self.applier = applier
+
+    @override
+    async def send(self, documents: Sequence[Document]) -> list[JsonObject]:
+        outcome = await self.applier.send([Input(document.file, document) for document in documents])
+        self.report.problems += _problems_in(outcome)
+        return list(outcome.report.objects.values())
+
+    async def stop_workloads(self, documents: Sequence[Document]) -> None:
+        """Make the pods of the workloads among some objects terminate."""
+        for document in documents:
+            obj = document.value
+            if obj["kind"] in ("Deployment", "StatefulSet"):  # Not deleted, so that a rejected update is found.
+                await self.send([replace(document, value=obj | {"spec": obj["spec"] | {"replicas": 0}})])
+            elif obj["kind"] in WORKLOADS:
+                await self.begin_deletion(obj)
+
+    async def begin_deletion(self, obj: JsonObject) -> None:
+        if resource := self.applier.cluster.find(obj):
+            try:
+                await self.applier.cluster.delete(resource, obj, wait=False)
+            except StatusError as error:
+                self.report.problems.append(Problem(str(error), code=error.code))
+
+
+class _BeforeOperator(_Installer):
+    """Runs steps up to the start of the operator. ``split`` returns which objects to send and which to withhold."""
+
+    def __init__(self, backend: Backend, applier: Applier, split: _Split) -> None:
+        super().__init__(backend, applier)
+        self._split = split
+        self._withheld: list[Document] = []
+
+    async def begin(self, documents: Sequence[Document], action: str) -> Paused:
+        report = await self.install(self.steps(documents, action))
+        for failed in report.hook_failures:  # The checkpoint and each reset would wait for its program.
+            await self.begin_deletion(failed.hook.value)
+        return Paused(self.applier, self._withheld, report.remaining, report.problems)
+
+    @override
+    async def send(self, documents: Sequence[Document]) -> list[JsonObject]:
+        ready, withheld = self._split(documents)
+        self._withheld += withheld
+        return await super().send(ready)
+
+    @override
+    async def wait_for_operator(self, is_done: Callable[[], bool] = lambda: True) -> None:
+        """Return at once, since there is no operator yet."""
+
+
+class _WithOperator(_Installer):
+    """Runs steps while a supervisor follows the operator in the caller's thread."""
+
+    def __init__(self, backend: Backend, applier: Applier, supervisor: Supervisor) -> None:
+        super().__init__(backend, applier)
+        self._backend = backend
+        self._supervisor = supervisor
+
+    def run(self, steps: Sequence[Step]) -> None:
+        async def install(call_back: CallBack) -> None:
+            self._call_back = call_back
+            await self.install(steps)
+
+        self._backend.run_with_callbacks(install, self._supervisor.poll)
+
+    @override
+    async def wait_for_operator(self, is_done: Callable[[], bool] = lambda: True) -> None:
+        await self._call_back(lambda: self._supervisor.wait_for_operator(partial(self._backend.call, is_done)))
+
+
+def prepare(backend: Backend, documents: Sequence[Document], samples: Sequence[JsonObject]) -> Paused:
+    """Install the objects that need no operator, and create the namespaces that some samples lack."""
+    registry = backend.server.registry
+    applier = Applier(registry, FieldValidation.STRICT, webhooks=True)
+    installer = _BeforeOperator(backend, applier, partial(split_by_crd, registry=registry))
+    paused = backend.run_with_callbacks(lambda _: installer.begin(documents, "install"))
+    declared = {object_key(obj).name for obj in samples if obj["kind"] == "Namespace"}
+    for namespace in sorted({object_key(obj).namespace for obj in samples} - declared):
+        backend.run(applier.cluster.ensure_namespace(namespace))
+    return paused
 
 
 class Installation:
-    """Installs a release in a server that simulates a cluster, and applies further objects.
+    """Goes on with a prepared installation in one run, after a reset of the server, and applies further objects.
 
     Each method applies all that it can, and then raises one `Rejected` with every problem. If the supervisor
     raises first, as when the operator crashes, its error gets the problems so far as a note.
     """
 
-    _supervisor: Supervisor
-
-    def __init__(self, backend: Backend) -> None:
-        assert backend.simulation is not None
+    def __init__(self, backend: Backend, prepared: Paused, supervisor: Supervisor) -> None:
         self._backend = backend
-        self._simulation = backend.simulation
         self._registry = backend.server.registry
         self._kube = backend.settings.kube
-        self._applier = Applier(self._registry, FieldValidation.STRICT, webhooks=True)
-        self._withheld: list[Document] = []
-        """The objects that could not be applied yet. They are tried again just before the operator starts."""
-        self._remaining: list[Step] = []
-        """The steps from the start of the operator on."""
-        self._rejections: list[Rejection] = []
-        self._failed_hooks: list[Document] = []
-        self._awaited_kinds: frozenset[GroupKind] = frozenset()
+        self._supervisor = supervisor
+        self._paused = prepared
+        self._applier = prepared.applier.copy()
+        self._problems = list(prepared.problems)
+        self._awaited_kinds: set[GroupKind] = set()
         """The kinds that had no CRD when one of their objects was to be applied."""
-
-    def prepare(self, documents: Sequence[Document], samples: Sequence[JsonObject]) -> None:
-        """Install the objects that need no operator, and create the namespaces that some samples lack."""
-        self._begin(documents, "install", partial(split_by_crd, registry=self._registry))
-        declared = {object_key(obj).name for obj in samples if obj["kind"] == "Namespace"}
-        for namespace in sorted({object_key(obj).namespace for obj in samples} - declared):
-            self._backend.run(self._applier.cluster.ensure_namespace(namespace))
-
-    def for_run(self, supervisor: Supervisor) -> Installation:
-        """Return a copy of a prepared installation, for one run after a reset of the server."""
-        other = copy.copy(self)
-        other._supervisor = supervisor  # noqa: SLF001 (the same class)
-        other._applier = self._applier.copy()  # noqa: SLF001 (the same class)
-        other._rejections = list(self._rejections)  # noqa: SLF001 (the same class)
-        return other
 
     def install(self, start_operator: Callable[[], None]) -> None:
         """Start the operator and install the rest. The error includes the problems of the preparation."""
-        ready, lacking = self._backend.call(split_by_crd, by_kind(self._withheld, self._kube), self._registry)
-        self._backend.run_with_callbacks(lambda _: self._send(ready))
+        ready, lacking = self._backend.call(split_by_crd, by_kind(self._paused.withheld, self._kube), self._registry)
+        installer = _Installer(self._backend, self._applier)
+        self._backend.run_with_callbacks(lambda _: installer.send(ready))
+        self._problems += installer.report.problems
         start_operator()
-        self._run_with_operator([*self._remaining, Apply(lacking, needs_programs=True)])
+        self._run_with_operator([*self._paused.remaining, Apply(lacking, needs_programs=True)])
 
     def begin_upgrade(self, documents: Sequence[Document]) -> None:
         """Apply a new release's built-in objects, and stop the old workloads. `install` applies the rest.
@@ -107,14 +185,18 @@ class Installation:
         The old operator still runs, since its webhooks may have to admit the objects. CRDs and custom resources are
         withheld, so that only the new program converts stored objects.
         """
-        old = [item for item in _documents(self._remaining) if not (self._is_custom(item) or hook_events(item))]
+        old = [
+            item for item in documents_in(self._paused.remaining) if not (self._is_custom(item) or hook_events(item))
+        ]
 
         def can_precede_operator(document: Document) -> bool:
             return not (is_crd(document) or self._is_custom(document))
 
-        self._begin(documents, "upgrade", partial(partition, predicate=can_precede_operator))
-        self._backend.run_with_callbacks(lambda _: self._stop_workloads(old))
-        self._raise_rejections()
+        installer = _BeforeOperator(self._backend, self._applier, partial(partition, predicate=can_precede_operator))
+        self._paused = self._backend.run_with_callbacks(lambda _: installer.begin(documents, "upgrade"))
+        self._backend.run_with_callbacks(lambda _: installer.stop_workloads(old))
+        self._problems += installer.report.problems
+        self._raise_problems()
 
     def apply(self, objects: Sequence[JsonObject]) -> None:
         """Apply some objects, in new namespaces if need be, and wait for the CRDs that the operator creates."""
@@ -143,133 +225,52 @@ class Installation:
     def _is_custom(self, document: Document) -> bool:
         return needs_operator(document.value, self._kube)
 
-    def _split_at_operator(self, steps: Sequence[Step]) -> tuple[list[Step], list[Step]]:
-        """Return the steps before the start of the operator, and the others. A command starts after all steps."""
-        programs = self._simulation.programs
-
-        def starts_operator(document: Document) -> bool:
-            return programs is not None and has_program(document.value, programs) and not runs_to_completion(document)
-
-        def comes_with_operator(document: Document) -> bool:
-            return (
-                document.value["kind"] in WORKLOADS or is_webhook_configuration(document) or self._is_custom(document)
-            )
-
-        for index, step in enumerate(steps):
-            if any(map(starts_operator, _documents([step]))):
-                if not isinstance(step, Apply):
-                    return list(steps[:index]), list(steps[index:])
-                later, early = partition(step.documents, comes_with_operator)
-                return [*steps[:index], Apply(early)], [Apply(later), *steps[index + 1 :]]
-        return list(steps), []
-
-    def _begin(self, documents: Sequence[Document], action: str, split: _Split) -> None:
-        """Run an action's steps up to the operator's start. ``split`` returns what to send and what to withhold."""
-
-        async def send(batch: Sequence[Document]) -> list[JsonObject]:
-            ready, withheld = split(batch)
-            self._withheld += withheld
-            return await self._send(ready)
-
-        async def begin(_: CallBack) -> None:
-            installer = self._installer(send, wait_for_operator=lambda _: asyncio.sleep(0))
-            early, self._remaining = self._split_at_operator(installer.steps(documents, action))
-            await installer.install(early)
-            for hook in self._failed_hooks:  # The checkpoint and each reset would wait for its program.
-                await self._delete(hook.value)
-
-        self._withheld = []
-        self._failed_hooks = []
-        self._backend.run_with_callbacks(begin)
-
     def _run_with_operator(self, steps: Sequence[Step]) -> None:
         """Run steps while the supervisor follows the operator in this thread, and raise the problems so far."""
-
-        async def install(call_back: CallBack) -> None:
-            async def wait_for_operator(is_done: Callable[[], bool]) -> None:
-                await call_back(lambda: self._supervisor.wait_for_operator(partial(self._backend.call, is_done)))
-
-            await self._installer(self._send, wait_for_operator).install(steps)
-
-        _, lacking = self._backend.call(split_by_crd, _documents(steps), self._registry)
+        _, lacking = self._backend.call(split_by_crd, documents_in(steps), self._registry)
         self._awaited_kinds |= {group_kind(document.value) for document in lacking}
+        installer = _WithOperator(self._backend, self._applier, self._supervisor)
         try:
-            self._backend.run_with_callbacks(install, self._supervisor.poll)
+            installer.run(steps)
         except Exception as error:
             _, lacking = self._backend.call(split_by_crd, lacking, self._registry)
-            missing = [Rejection(f"no CRD for {group_kind(document.value)} so far") for document in lacking]
-            if problems := [*self._rejections, *missing]:
+            missing = [Problem(f"no CRD for {group_kind(document.value)} so far") for document in lacking]
+            if problems := [*self._problems, *installer.report.problems, *missing]:
                 error.add_note(str(_combined(problems)))
             raise
-        self._raise_rejections()
+        finally:
+            self._problems += installer.report.problems
+        self._raise_problems()
 
-    def _installer(self, send: Send, wait_for_operator: WaitForOperator) -> Installer:
-        return Installer(
-            self._registry, self._simulation, send, self._fail, wait_for_operator, _HOOK_SECONDS, _READINESS_SECONDS
-        )
-
-    async def _stop_workloads(self, documents: Sequence[Document]) -> None:
-        """Make the pods of the workloads among some objects terminate."""
-        for document in documents:
-            obj = document.value
-            if obj["kind"] in ("Deployment", "StatefulSet"):  # Not deleted, so that a rejected update is found.
-                await self._send([replace(document, value=obj | {"spec": obj["spec"] | {"replicas": 0}})])
-            elif obj["kind"] in WORKLOADS:
-                await self._delete(obj)
-
-    async def _delete(self, obj: JsonObject) -> None:
-        if resource := self._applier.cluster.find(obj):
-            try:
-                await self._applier.cluster.delete(resource, obj, wait=False)
-            except StatusError as error:
-                self._rejections.append(Rejection(str(error), code=error.code))
-
-    async def _send(self, documents: Sequence[Document]) -> list[JsonObject]:
-        outcome = await self._applier.send([Input(document.file, document) for document in documents])
-        self._rejections += _rejections_in(outcome)
-        return list(outcome.report.objects.values())
-
-    def _fail(self, hook: Document, message: str) -> None:
-        self._rejections.append(Rejection("\n".join([message, *self._simulation.last_output(running=True)])))
-        self._failed_hooks = [*self._failed_hooks, hook]
-
-    def _raise_rejections(self) -> None:
+    def _raise_problems(self) -> None:
         """Raise `Rejected` if there are problems that have not been raised yet."""
-        if rejections := self._rejections:
-            self._rejections = []
-            raise _combined(rejections)
+        if problems := self._problems:
+            self._problems = []
+            raise _combined(problems)
 
 
-def _documents(steps: Sequence[Step]) -> list[Document]:
-    """Return the manifests that some steps apply."""
-    documents: list[Document] = []
-    for step in steps:
-        if isinstance(step, Apply | AfterPrograms):
-            documents += step.documents
-        if isinstance(step, AfterPrograms):
-            documents += _documents(step.steps)
-    return documents
-
-
-def _rejections_in(outcome: Outcome) -> Iterator[Rejection]:
-    """Yield a rejection for each manifest that was skipped or has an error, in the server's words if there are any."""
+def _problems_in(outcome: Outcome) -> Iterator[Problem]:
+    """Yield a problem for each manifest that was skipped or has an error, in the server's words if there are any."""
     report = outcome.report
     for subject, findings in grouped(report.findings, lambda finding: finding.subject).items():
         response = outcome.responses.get(subject)
         if response and not response.accepted:
-            yield Rejection(response.message, subject, response.code)
+            yield Problem(response.message, subject, response.code)
         elif subject in report.skip_reasons:
-            yield Rejection(str(report.skip_reasons[subject]), subject, 404)
+            yield Problem(str(report.skip_reasons[subject]), subject, 404)
         elif errors := [finding.text for finding in findings if finding.severity is Severity.ERROR]:
-            yield Rejection("; ".join(errors), subject)
+            yield Problem("; ".join(errors), subject)
 
 
-def _combined(rejections: Sequence[Rejection]) -> Rejected:
-    """Return an error with a line for each rejection, and the code of the first.
+def _combined(problems: Sequence[Problem | HookFailure]) -> Rejected:
+    """Return an error with a line for each problem, and the code of the first.
 
     Server errors come first, so that an invalid object does not hide the failure of a webhook.
     """
-    ordered = sorted(rejections, key=lambda rejection: rejection.code < 500)
+    ordered = [
+        Problem("\n".join([item.message, *item.output])) if isinstance(item, HookFailure) else item for item in problems
+    ]
+    ordered.sort(key=lambda problem: problem.code < 500)
     lines = []
     for message, subject, _ in ordered:
         if subject and subject.file and not subject.file.startswith("<"):

@@ -29,7 +29,7 @@ from crdkit.explore.transcripts.transcript import OUTDATED, Change, Line, Snapsh
 from crdkit.simulation.objects import digest, is_ready
 from crdkit.simulation.programs.containers.output import plain_text
 from crdkit.testing import Rejected
-from crdkit.testing.monitor import Monitor, MonitoredServer
+from crdkit.testing.harness import Monitor, MonitoredServer
 
 _MAX_LINE_LENGTH: Final = 2000
 """Where a line or a message is cut. The limits here only bound the memory that a noisy operator can take."""

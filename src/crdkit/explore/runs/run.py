@@ -9,6 +9,7 @@ from typing import Final
 
 from crdkit.explore import scenario
 from crdkit.explore.runs.cluster import Cluster
+from crdkit.explore.runs.installation import Installation
 from crdkit.explore.runs.journal import Activity
 from crdkit.explore.runs.operator import Operator
 from crdkit.explore.runs.setup import Setup
@@ -16,6 +17,7 @@ from crdkit.explore.scenario import ExploreError, Release
 from crdkit.explore.transcripts.transcript import Recording
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.user_clusters import python_site_variables
+from crdkit.testing.harness import backend_of
 
 _STEP_SECONDS: Final = 60.0
 """How long objects may keep changing after a step, unless the recovery timeout is longer."""
@@ -45,7 +47,7 @@ class Run:
         self.journal.begin()
         self._section_lines = cluster.monitor.begin_section()
         self.operator = Operator(cluster, setup)
-        self.installer = cluster.installation.for_run(self)
+        self.installer = Installation(backend_of(cluster.server), cluster.prepared, self)
         self.is_idle = True
         """Whether the operator had stopped writing and computing at the end of the last `settle`."""
         self.is_settled = True

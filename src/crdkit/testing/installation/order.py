@@ -11,6 +11,8 @@ from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.public import Document, hook_events, hooks, identity, policy_indexes
 
+WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
+"""The kinds with which manifests start an operator."""
 _ADMISSION: Final = "admissionregistration.k8s.io"
 _CRD: Final = ("apiextensions.k8s.io", "CustomResourceDefinition")
 _NAMESPACE: Final = ("", "Namespace")

@@ -13,7 +13,14 @@ from typing import TYPE_CHECKING, NamedTuple
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.public import Document, hook_errors, hook_events, hooks, identity
-from crdkit.testing.installation.order import Part, by_kind, divide_at_hooks, is_webhook_configuration, partition
+from crdkit.testing.installation.order import (
+    WORKLOADS,
+    Part,
+    by_kind,
+    divide_at_hooks,
+    is_webhook_configuration,
+    partition,
+)
 
 if TYPE_CHECKING:
     from crdkit.simulation.programs.options import Programs
@@ -57,7 +64,11 @@ class Fail(NamedTuple):
     message: str
 
 
-type Step = Apply | AfterPrograms | WaitForHook | Delete | Fail
+class StartOperator(NamedTuple):
+    """Pause, so that a caller that supervises the operator can start it. The steps before this need no operator."""
+
+
+type Step = Apply | AfterPrograms | WaitForHook | Delete | Fail | StartOperator
 
 
 def to_steps(
@@ -98,6 +109,37 @@ def to_steps(
         webhooks = [*webhooks, *(item.value for item in (*first, *part.hooks) if is_webhook_configuration(item))]
     steps.append(Apply([item for item in unserved if not (hook_events(item) and hooks.is_temporary(item))]))
     return [step for step in steps if not isinstance(step, Apply) or step.documents]
+
+
+def documents_in(steps: Sequence[Step]) -> list[Document]:
+    """Return the manifests that some steps apply."""
+    documents: list[Document] = []
+    for step in steps:
+        if isinstance(step, Apply | AfterPrograms):
+            documents += step.documents
+        if isinstance(step, AfterPrograms):
+            documents += documents_in(step.steps)
+    return documents
+
+
+def with_start(steps: Sequence[Step], kube: KubeVersion, programs: Programs | None) -> list[Step]:
+    """Return the steps with a `StartOperator` before the operator's workload, or last if the operator is a command."""
+    from crdkit.simulation.programs.ordering import has_program  # noqa: PLC0415 (start-up time)
+
+    def starts_operator(document: Document) -> bool:
+        return programs is not None and has_program(document.value, programs) and not runs_to_completion(document)
+
+    def comes_with_operator(document: Document) -> bool:
+        obj = document.value
+        return obj["kind"] in WORKLOADS or is_webhook_configuration(document) or identity.needs_operator(obj, kube)
+
+    for index, step in enumerate(steps):
+        if any(map(starts_operator, documents_in([step]))):
+            if not isinstance(step, Apply):
+                return [*steps[:index], StartOperator(), *steps[index:]]
+            later, early = partition(step.documents, comes_with_operator)
+            return [*steps[:index], Apply(early), StartOperator(), Apply(later), *steps[index + 1 :]]
+    return [*steps, StartOperator()]
 
 
 def _split_at_programs(
