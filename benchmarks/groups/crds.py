@@ -32,8 +32,8 @@ async def _workload(size: int, run: Runner) -> None:
     paths = [f"{CRDS}/{crd['metadata']['name']}" for crd in crds]
     await _delete(run, paths[:1])
     await run.measure("OpenAPI v2 with N CRDs, after one is deleted", size, [_OPENAPI_V2])
-    async with run.timed("delete N CRDs", size):
-        await _delete(run, paths[1:])
+    async with run.timed("delete 5 of N CRDs", size):  # kube-apiserver builds OpenAPI v2 again after each.
+        await _delete(run, paths[1:6])
 
 
 async def _documents(run: Runner, size: int) -> None:

@@ -15,7 +15,13 @@ _RESTART: Final = {"spec": {"template": {"metadata": {"annotations": {"example.c
 
 def measure(bench: Bench) -> None:
     """Measure each workload and size in a new cluster, which has already run one pod."""
-    for workload, large in ((_deployment, 1000), (_service, 300), (_stateful_set, 200), (_jobs, 200)):
+    for workload, large in (
+        (_deployment, 1000),
+        (_service, 300),
+        (_stateful_set, 300),
+        (_jobs, 300),
+        (_daemon_set, 200),
+    ):
         for size in bench.sizes(large):
             alone(bench, partial(_after_first_pod, partial(workload, size)), "--simulate")
 
@@ -48,10 +54,9 @@ async def _service(size: int, run: Runner) -> None:
 
 async def _stateful_set(size: int, run: Runner) -> None:
     stateful_set = builtin.workload(run.random, "store", "StatefulSet", replicas=size, serviceName="store")
-    async with run.timed("simulate a StatefulSet of N pods with a Service", size):
-        await run.client.create(f"{CORE}/services", [builtin.service("store")])
+    async with run.timed("simulate a StatefulSet of N pods", size):
         await run.client.create(f"{APPS}/statefulsets", [stateful_set])
-        await _advance(run, 10 * size)
+        await _advance(run, size)
         await run.client.until(Call("GET", f"{APPS}/statefulsets/store"), _is_rolled_out)
 
 
@@ -64,11 +69,20 @@ async def _jobs(size: int, run: Runner) -> None:
         await run.client.create(f"{_BATCH}/jobs", [job])
         await _advance(run, 10 * size)
         await run.client.until(Call("GET", f"{_BATCH}/jobs/task"), lambda now: now["status"].get("succeeded") == size)
-    hours = max(1, size // 2)
+    hours = max(1, size // 3)
     spec = {"schedule": "@hourly", "jobTemplate": {"spec": {"template": template}}}
     async with run.timed("simulate N hours of an hourly CronJob", hours):
         await run.client.create(f"{_BATCH}/cronjobs", [builtin.manifest("batch/v1", "CronJob", "hourly", spec=spec)])
         await _advance(run, 3600 * hours)
+
+
+async def _daemon_set(size: int, run: Runner) -> None:
+    path = f"{APPS}/daemonsets"
+    await run.client.create("/api/v1/nodes", ({"metadata": {"name": f"node-{number}"}} for number in range(size - 1)))
+    await _advance(run, 0)
+    async with run.timed("simulate a DaemonSet on N Nodes", size):
+        await run.client.create(path, [builtin.workload(run.random, "agent", "DaemonSet")])
+        await run.client.until(Call("GET", f"{path}/agent"), lambda now: now["status"].get("numberAvailable") == size)
 
 
 async def _start(run: Runner, resource: str, workload: JsonObject) -> None:
