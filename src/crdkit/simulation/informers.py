@@ -3,22 +3,36 @@
 Unlike the informers of client-go, they never lag: a write is visible by the time that it returns.
 """
 
-from collections.abc import Callable, Hashable, Iterator
+from collections import Counter
+from collections.abc import Callable, Hashable, Iterator, Mapping
 from time import monotonic
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.apimachinery.scheme.kinds import BuiltinKind
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Event, EventKind
-from crdkit.simulation.objects import POD, VOLUME, WORKLOADS, claims_of, controller_of, namespace_of, uid_of
+from crdkit.simulation.objects import (
+    BUDGET,
+    POD,
+    REPLICATION_CONTROLLER,
+    SERVICE,
+    VOLUME,
+    WORKLOADS,
+    claims_of,
+    controller_of,
+    namespace_of,
+    uid_of,
+)
 
 type Handler = Callable[[JsonObject | None, JsonObject | None], None]
 """Receives an object before and after a change, or None where it did not exist."""
 _REACTION_SECONDS: Final = 0.02
 """How long controllers leave an object alone after a client has written its spec, as real ones do by being slower."""
 _WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in WORKLOADS)
+_SELECTING_KINDS: Final = _WORKLOAD_KINDS | {SERVICE.kind, BUDGET.kind}
 
 
 class Informer:
@@ -32,6 +46,8 @@ class Informer:
         self._objects: dict[str, JsonObject] = {}
         self._undisturbed_until: dict[str, float] = {}
         self._indexes: dict[Hashable, dict[str, JsonObject]] = {}
+        self._selector_keys: dict[str, Counter[tuple[str, ...]]] = {}
+        """For each namespace: how many selectors require each combination of label keys."""
         for entry in cache.list(kind.prefix).entries:
             self._on_event(Event(EventKind.PUT, entry.key, entry.value, entry.revision, None))
         self._undisturbed_until.clear()
@@ -61,9 +77,31 @@ class Informer:
         """Return the objects whose controller is ``owner``."""
         return self.indexed("controller", namespace_of(owner), uid_of(owner))
 
-    def orphans(self, namespace: str) -> list[JsonObject]:
-        """Return the objects in a namespace that have no controller."""
-        return self.indexed("controller", namespace, "")
+    def orphans(self, namespace: str, labels: Mapping[str, str]) -> list[JsonObject]:
+        """Return the objects in a namespace that have no controller, and have some labels."""
+        return self._with_labels(("controller", namespace, ""), namespace, labels)
+
+    def labeled(self, namespace: str, labels: Mapping[str, str]) -> list[JsonObject]:
+        """Return the objects in a namespace that have some labels."""
+        return self._with_labels(("namespace", namespace), namespace, labels)
+
+    def _with_labels(self, term: tuple[str, ...], namespace: str, labels: Mapping[str, str]) -> list[JsonObject]:
+        terms = (term, *(("label", namespace, *label) for label in labels.items()))
+        smallest, *others = sorted((self._indexes.get(each, {}) for each in terms), key=len)
+        return [obj for key, obj in smallest.items() if all(key in other for other in others)]
+
+    def selecting(self, obj: JsonObject) -> list[JsonObject]:
+        """Return the Services, workloads or budgets in an object's namespace whose selectors may match it.
+
+        The object has all labels that these selectors list. Their ``matchExpressions`` are not evaluated.
+        """
+        namespace, labels = namespace_of(obj), labels_of(obj)
+        return [
+            found
+            for keys in self._selector_keys.get(namespace, ())
+            if all(key in labels for key in keys)
+            for found in self.indexed("selector", namespace, *keys, *(labels[key] for key in keys))
+        ]
 
     def indexed(self, *term: str) -> list[JsonObject]:
         """Return the objects that are indexed under a term, such as ``("node", "a")``."""
@@ -77,6 +115,11 @@ class Informer:
         namespace = namespace_of(obj)
         yield "namespace", namespace
         yield "controller", namespace, controller_of(obj).get("uid", "")
+        for label in labels_of(obj).items():
+            yield "label", namespace, *label
+        if self.kind.kind in _SELECTING_KINDS:
+            required = self._required_labels(obj)
+            yield "selector", namespace, *required, *required.values()
         if self.kind is VOLUME:
             yield "claim", *(obj["spec"].get("claimRef", {}).get(field, "") for field in ("namespace", "name"))
         if self.kind is POD:
@@ -85,6 +128,20 @@ class Informer:
             yield from (("claim", namespace, name) for name in claims_of(obj))
             if "podAntiAffinity" in obj["spec"].get("affinity", ()):
                 yield ("anti-affinity",)
+
+    def _required_labels(self, obj: JsonObject) -> dict[str, str]:
+        selector = obj["spec"].get("selector") or {}
+        labels = selector if self.kind in (SERVICE, REPLICATION_CONTROLLER) else selector.get("matchLabels", {})
+        return dict(sorted(labels.items()))
+
+    def _count_selector(self, obj: JsonObject, change: int) -> None:
+        namespace, keys = namespace_of(obj), tuple(self._required_labels(obj))
+        counts = self._selector_keys.setdefault(namespace, Counter())
+        counts[keys] += change
+        if not counts[keys]:
+            del counts[keys]
+        if not counts:
+            del self._selector_keys[namespace]
 
     def _on_event(self, event: Event) -> None:
         old, new = self._objects.pop(event.key, None), None
@@ -104,6 +161,9 @@ class Informer:
                 self._undisturbed_until[event.key] = monotonic() + _REACTION_SECONDS
         else:
             self._undisturbed_until.pop(event.key, None)
+        for obj, change in ((old, -1), (new, 1)) if self.kind.kind in _SELECTING_KINDS else ():
+            if obj:
+                self._count_selector(obj, change)
         for handler in self.handlers:
             handler(old, new)
 

@@ -4,7 +4,7 @@ Objects come from informers and are shared, so no function here modifies its arg
 """
 
 import hashlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from datetime import datetime
 from typing import Final
 
@@ -79,6 +79,11 @@ def controller_of(obj: JsonObject) -> JsonObject:
         if owner.get("controller"):
             return owner
     return {}
+
+
+def is_controlled_by(obj: JsonObject, owner: JsonObject) -> bool:
+    """Return whether ``owner`` is the controller of an object."""
+    return controller_of(obj).get("uid") == uid_of(owner) and namespace_of(obj) == namespace_of(owner)
 
 
 def controller_reference(owner: JsonObject) -> JsonObject:
@@ -201,12 +206,6 @@ def available_at(pod: JsonObject, min_ready_seconds: int) -> float:
     if ready.get("status") != "True":
         return float("inf")
     return seconds_of(ready.get("lastTransitionTime")) + min_ready_seconds if min_ready_seconds else 0
-
-
-def next_available(pods: Iterable[JsonObject], min_ready_seconds: int, now: float) -> float:
-    """Return the time after ``now`` at which the next of some pods becomes available, or infinity."""
-    times = (available_at(pod, min_ready_seconds) for pod in pods) if min_ready_seconds else ()
-    return min((due for due in times if due > now), default=float("inf"))
 
 
 def claims_of(pod: JsonObject) -> dict[str, JsonObject]:

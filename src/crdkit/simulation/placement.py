@@ -30,6 +30,14 @@ def matches_node(spec: JsonObject, node: JsonObject) -> bool:
     return spec.get("nodeSelector", {}).items() <= labels_of(node).items() and node_selector_matches(required, node)
 
 
+def pinned_node(spec: JsonObject) -> str:
+    """Return the only Node that the affinity in a pod's spec names, as that of a DaemonSet's pod does, or else ""."""
+    match spec.get("affinity", {}).get("nodeAffinity", {}).get(REQUIRED):
+        case {"nodeSelectorTerms": [{"matchFields": [{"operator": "In", "values": [node]}]}]}:
+            return str(node)
+    return ""
+
+
 def node_selector_matches(selector: JsonObject | None, node: JsonObject) -> bool:
     """Return whether a Node satisfies one term of a NodeSelector. A missing selector matches every Node."""
     fields = {"metadata.name": name_of(node)}
@@ -93,6 +101,36 @@ def shortages(wanted: Counter[str], used: Counter[str], node: JsonObject) -> lis
 def occupies_node(pod: JsonObject) -> bool:
     """Return whether a pod has a Node and has not finished."""
     return "nodeName" in pod["spec"] and not is_finished(pod)
+
+
+class NodeUsage:
+    """The total `demands` of the pods on each Node. Pass every later change of a pod to `on_change`."""
+
+    def __init__(self, pods: Iterable[JsonObject]) -> None:
+        self._used: dict[str, Counter[str]] = {}
+        for pod in pods:
+            self.on_change(None, pod)
+
+    def on_change(self, *versions: JsonObject | None) -> None:
+        """Account for a pod before and after a change, each of which is None where it did not exist."""
+        old, new = (pod if pod and occupies_node(pod) else None for pod in versions)
+        if old and new and old["spec"] == new["spec"]:
+            return
+        if old:
+            self._used[old["spec"]["nodeName"]] -= demands(old)
+            if not self._used[old["spec"]["nodeName"]]:
+                del self._used[old["spec"]["nodeName"]]
+        if new:
+            self._used.setdefault(new["spec"]["nodeName"], Counter()).update(demands(new))
+
+    def on(self, node: str) -> Counter[str]:
+        """Return the demands of the pods on a Node. The result must not be modified."""
+        return self._used.get(node) or Counter()
+
+    def beside(self, pod: JsonObject) -> Counter[str]:
+        """Return the demands of the other pods on the Node of a pod, which must be its current version."""
+        used = self.on(pod["spec"]["nodeName"])
+        return used - demands(pod) if occupies_node(pod) else used
 
 
 def host_ports(pod: JsonObject) -> Iterator[JsonObject]:

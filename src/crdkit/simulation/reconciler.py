@@ -27,7 +27,6 @@ from crdkit.simulation.clock import Clock
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import (
     POD,
-    WORKLOADS,
     controller_of,
     controller_reference,
     is_deleted,
@@ -71,7 +70,6 @@ class Reconciler(Controller):
         super().__init__(environment.registry)
         self.kind = kind or self.kind
         self.prefix = self.kind.prefix
-        self._is_workload = self.kind in WORKLOADS
         self.informers, self.clock, self._recorder = environment.informers, environment.clock, environment.recorder
         self.objects = self.informers[self.kind]
         self._child_kinds: list[BuiltinKind] = []
@@ -100,6 +98,10 @@ class Reconciler(Controller):
         selector: JsonObject = obj["spec"]["selector"]
         return selector
 
+    def changing_pods(self, obj: JsonObject) -> int:
+        """Return the number of a workload's pods that are about to change, and so to cause further passes."""
+        return 0
+
     # The work queue
 
     @override
@@ -120,8 +122,8 @@ class Reconciler(Controller):
             self.queue.add_after(key, _RETRY_SECONDS)
             if obj is not None and (error.status.get("reason") == "AlreadyExists" or not is_concurrent_change(error)):
                 self.warn(obj, error.reason if isinstance(error, RequestFailed) else "FailedSync", str(error))
-        if obj is not None and self._is_workload:
-            await self.pace(len(self.informers[POD].controlled_by(obj)))
+        if obj is not None:
+            await self.pace(self.changing_pods(obj))
 
     def _is_urgent(self, key: str) -> bool:
         """Return whether a workload has orphans to adopt, or is being deleted so that its successor may have some.
@@ -131,8 +133,12 @@ class Reconciler(Controller):
         obj = self.objects.at(key)
         if obj is None or not self._child_kinds:
             return False
-        orphans = (orphan for kind in self._child_kinds for orphan in self.informers[kind].orphans(namespace_of(obj)))
+        orphans = (orphan for kind in self._child_kinds for orphan in self._orphans(obj, kind))
         return is_deleted(obj) or any(selects(self.selector(obj), orphan) for orphan in orphans)
+
+    def _orphans(self, owner: JsonObject, kind: BuiltinKind) -> list[JsonObject]:
+        """Return the orphans that have the ``matchLabels`` of a workload."""
+        return self.informers[kind].orphans(namespace_of(owner), self.selector(owner).get("matchLabels", {}))
 
     async def pace(self, pods: int) -> None:
         """Pause after a pass over many pods, so that the next pass handles many of their changes at once."""
@@ -159,7 +165,9 @@ class Reconciler(Controller):
         def owners(child: JsonObject) -> list[JsonObject | None]:
             if controller_of(child):
                 return [self.informers.controller(child, (self.kind,))]
-            return [*self.objects.in_namespace(namespace_of(child))]
+            if self.informers[kind].get(namespace_of(child), name_of(child)):
+                return [*self.objects.selecting(child)]
+            return [*self.objects.in_namespace(namespace_of(child))]  # Any of them may be waiting for its name.
 
         self._child_kinds.append(kind)
         self.watch(kind, owners)
@@ -255,14 +263,22 @@ class Reconciler(Controller):
         ``belongs`` decides whether an object should be controlled by ``owner``.
         """
         informer = self.informers[kind]
-        if not is_deleted(owner):
-            for child in [child for child in informer.controlled_by(owner) if not belongs(child)]:
-                await self.update(kind, with_metadata(child, ownerReferences=_other_owners(child, owner)))
-            for child in informer.orphans(namespace_of(owner)):
-                if not is_deleted(child) and belongs(child):
-                    owners = [*_other_owners(child, owner), controller_reference(owner)]
-                    await self.update(kind, with_metadata(child, ownerReferences=owners))
+        strays = [child for child in informer.controlled_by(owner) if not belongs(child)]
+        await self.release_and_adopt(owner, kind, strays, belongs)
         return informer.controlled_by(owner)
+
+    async def release_and_adopt(
+        self, owner: JsonObject, kind: BuiltinKind, strays: Iterable[JsonObject], belongs: Callable[[JsonObject], bool]
+    ) -> None:
+        """Release some children of ``owner``, and adopt the orphans that its selector and ``belongs`` accept."""
+        if is_deleted(owner):
+            return
+        for child in strays:
+            await self.update(kind, with_metadata(child, ownerReferences=_other_owners(child, owner)))
+        for child in self._orphans(owner, kind):
+            if not is_deleted(child) and belongs(child):
+                owners = [*_other_owners(child, owner), controller_reference(owner)]
+                await self.update(kind, with_metadata(child, ownerReferences=owners))
 
 
 class RequestFailed(StatusError):

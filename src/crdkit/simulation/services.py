@@ -26,9 +26,9 @@ class Endpoint(NamedTuple):
 
 def ready_endpoints(informers: Informers, service: JsonObject) -> Iterator[Endpoint]:
     """Yield the endpoints in the EndpointSlices of a Service that are ready."""
-    for endpoint_slice in informers[ENDPOINT_SLICE].in_namespace(namespace_of(service)):
-        is_ours = labels_of(endpoint_slice).get(SERVICE_NAME_LABEL) == name_of(service)
-        if not is_ours or endpoint_slice["addressType"] != "IPv4":
+    label = {SERVICE_NAME_LABEL: name_of(service)}
+    for endpoint_slice in informers[ENDPOINT_SLICE].labeled(namespace_of(service), label):
+        if endpoint_slice["addressType"] != "IPv4":
             continue
         ports = {port.get("name", ""): port["port"] for port in endpoint_slice.get("ports") or () if "port" in port}
         for endpoint in endpoint_slice.get("endpoints") or ():
@@ -40,7 +40,8 @@ def ready_endpoints(informers: Informers, service: JsonObject) -> Iterator[Endpo
 
 def selected_pods(informers: Informers, service: JsonObject) -> list[JsonObject]:
     """Return the pods that a Service selects, whether they are ready or not."""
-    return [pod for pod in informers[POD].in_namespace(namespace_of(service)) if selects_pod(service, pod)]
+    selector = service["spec"].get("selector")
+    return informers[POD].labeled(namespace_of(service), selector) if selector else []
 
 
 def selects_pod(service: JsonObject, pod: JsonObject) -> bool:

@@ -9,7 +9,8 @@ from typing import Final, override
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
-from crdkit.simulation.controllers.revisions import REVISION_LABEL, RevisionController
+from crdkit.simulation.controllers.pod_groups import REVISION_LABEL
+from crdkit.simulation.controllers.revisions import RevisionController
 from crdkit.simulation.objects import (
     DAEMON_SET,
     NODE,
@@ -18,16 +19,15 @@ from crdkit.simulation.objects import (
     available_at,
     count_of,
     creation_order,
+    is_controlled_by,
     is_deleted,
     is_ready,
     name_of,
     new_pod,
-    next_available,
-    selects,
     with_labels,
     with_spec,
 )
-from crdkit.simulation.placement import REQUIRED, matches_node, untolerated
+from crdkit.simulation.placement import REQUIRED, matches_node, pinned_node, untolerated
 
 _TOLERATED: Final = {
     "not-ready": "NoExecute",
@@ -64,10 +64,7 @@ def build_pod(daemon_set: JsonObject, node: str, revision: str) -> JsonObject:
 
 def node_of(pod: JsonObject) -> str:
     """Return the name of the Node that the pod of a DaemonSet runs on or is meant for, or an empty string."""
-    match pod["spec"].get("affinity", {}).get("nodeAffinity", {}).get(REQUIRED):
-        case {"nodeSelectorTerms": [{"matchFields": [{"values": [node]}]}]} if "nodeName" not in pod["spec"]:
-            return str(node)
-    return str(pod["spec"].get("nodeName", ""))
+    return str(pod["spec"].get("nodeName") or pinned_node(pod["spec"]))
 
 
 def suitability(spec: JsonObject, node: JsonObject) -> tuple[bool, bool]:
@@ -177,15 +174,19 @@ class DaemonSetController(RevisionController):
 
     @override
     def setup(self) -> None:
-        self.watch_children(POD)
-        self.watch_children(REVISION)
+        super().setup()
         self.informers[NODE].handlers.append(self._on_node_change)
+
+    @override
+    def changing_pods(self, obj: JsonObject) -> int:
+        return len(self.pods_of(obj))  # A `Plan` looks at every Node, however few pods change.
 
     def _on_node_change(self, _old: JsonObject | None, node: JsonObject | None) -> None:
         """Reconcile the DaemonSets that must add or remove a pod. As on a real cluster, others keep their status."""
         for obj in self.objects.all() if node else ():
             assert node is not None
-            pods = [pod for pod in self.informers[POD].controlled_by(obj) if node_of(pod) == name_of(node)]
+            nearby = (pod for name in (name_of(node), "") for pod in self.informers[POD].indexed("node", name))
+            pods = [pod for pod in nearby if is_controlled_by(pod, obj) and node_of(pod) == name_of(node)]
             should_start, may_stay = suitability(pod_template(obj)["spec"], node)
             if not may_stay if pods else should_start:
                 self.queue.add(self.key_of(obj))
@@ -196,13 +197,13 @@ class DaemonSetController(RevisionController):
             return
         latest = await self.latest_revision(obj)
         revision = labels_of(latest).get(REVISION_LABEL, "")
-        pods = await self.claim(obj, POD, lambda pod: selects(obj["spec"]["selector"], pod))
-        plan = Plan(obj, self.informers[NODE].all(), pods, revision, self.clock.now())
-        self.wake_at(obj, next_available(pods, obj["spec"].get("minReadySeconds", 0), self.clock.now()))
+        pods = await self.claim_pods(obj)
+        plan = Plan(obj, self.informers[NODE].all(), list(pods.by_slot.values()), revision, self.clock.now())
+        hashes = {revision, *(state.revision for state in pods.states() if state.revision)}
+        self.wake_at(obj, pods.next_available(self.clock.now()))
         await self.update_status(DAEMON_SET, obj, plan.status())
         await self.delete_pods(obj, plan.delete)
         await self.create_pods(obj, (build_pod(obj, node, revision) for node in plan.create))
-        hashes = {revision, *(labels_of(pod).get(REVISION_LABEL) for pod in pods)}
         history = self.informers[REVISION].controlled_by(obj)
         in_use = {name_of(revision) for revision in history if labels_of(revision).get(REVISION_LABEL, "") in hashes}
         await self.truncate_history(obj, in_use)

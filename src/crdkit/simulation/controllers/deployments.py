@@ -84,7 +84,8 @@ class DeploymentController(Reconciler):
     def _waiting_for(self, pod: JsonObject) -> list[JsonObject | None]:
         """Return the Deployment of a terminating pod, since the Recreate strategy waits for such pods."""
         replica_set = self.informers.controller(pod, (REPLICA_SET,)) if is_deleted(pod) else None
-        return [self.informers.controller(replica_set, (DEPLOYMENT,))] if replica_set else []
+        deployment = self.informers.controller(replica_set, (DEPLOYMENT,)) if replica_set else None
+        return [deployment] if deployment and deployment["spec"]["strategy"]["type"] == "Recreate" else []
 
     def _rollout(self, deployment: JsonObject) -> Rollout:
         return Rollout(deployment, self.informers[REPLICA_SET].controlled_by(deployment), template_hash(deployment))

@@ -72,15 +72,26 @@ class DisruptionController(Reconciler):
 
     @override
     def setup(self) -> None:
-        for kind in (POD, DEPLOYMENT, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SET):
-            self.watch(kind, lambda obj: self.objects.in_namespace(namespace_of(obj)))
+        self.watch(POD, self.objects.selecting)
+        for kind in (DEPLOYMENT, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SET):
+            self.informers[kind].handlers.append(self._on_workload_change)
+
+    def _on_workload_change(self, old: JsonObject | None, new: JsonObject | None) -> None:
+        """Reconcile the budgets of a namespace if the number of pods that they expect may have changed."""
+        if (
+            old
+            and new
+            and (old["spec"]["replicas"], controller_of(old)) == (new["spec"]["replicas"], controller_of(new))
+        ):
+            return
+        if workload := new or old:
+            self.queue.add(*map(self.key_of, self.objects.in_namespace(namespace_of(workload))))
 
     @override
     async def sync_object(self, obj: JsonObject) -> None:
-        spec = obj["spec"]
-        pods = [
-            pod for pod in self.informers[POD].in_namespace(namespace_of(obj)) if selects(spec.get("selector"), pod)
-        ]
+        selector = obj["spec"].get("selector")
+        candidates = self.informers[POD].labeled(namespace_of(obj), (selector or {}).get("matchLabels", {}))
+        pods = [pod for pod in candidates if selects(selector, pod)]
         if not pods:
             self.notify(obj, "NoPods", "No matching pods found")
         try:

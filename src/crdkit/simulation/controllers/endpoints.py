@@ -31,7 +31,7 @@ from crdkit.simulation.objects import (
     with_metadata,
 )
 from crdkit.simulation.reconciler import Reconciler, is_equivalent
-from crdkit.simulation.services import SERVICE_NAME_LABEL, selects_pod
+from crdkit.simulation.services import SERVICE_NAME_LABEL, selected_pods
 
 _MANAGED_BY: Final = "endpointslice.kubernetes.io/managed-by"
 _SLICE_SIZE: Final = 100
@@ -72,10 +72,10 @@ def _ports(service: JsonObject, pod: JsonObject) -> Iterator[JsonObject]:
 
 
 def endpoints_of(service: JsonObject, pods: Iterable[JsonObject], nodes: Informer) -> list[Endpoint]:
-    """Return an endpoint for each of ``pods`` that a Service selects and that has an address, oldest address first."""
-    selector, endpoints = _selector(service).items(), []
-    selected = [pod for pod in pods if selector <= labels_of(pod).items() and "podIP" in pod["status"]]
-    for pod in sorted(selected, key=lambda pod: (len(pod["status"]["podIP"]), pod["status"]["podIP"])):
+    """Return an endpoint for each of a Service's ``pods`` that has an address, oldest address first."""
+    endpoints = []
+    addressed = [pod for pod in pods if "podIP" in pod["status"]]
+    for pod in sorted(addressed, key=lambda pod: (len(pod["status"]["podIP"]), pod["status"]["podIP"])):
         spec, is_published = pod["spec"], service["spec"].get("publishNotReadyAddresses", False)
         conditions = {"serving": is_ready(pod), "terminating": is_deleted(pod)}
         fields = {
@@ -173,15 +173,13 @@ def _watch_pods(controller: Reconciler) -> None:
     """Make a controller reconcile the Services that select a pod with an address, when that pod changes."""
 
     def services(pod: JsonObject) -> list[JsonObject]:
-        candidates = controller.objects.in_namespace(namespace_of(pod)) if "podIP" in pod["status"] else ()
-        return [service for service in candidates if _selector(service) and selects_pod(service, pod)]
+        return list(filter(_selector, controller.objects.selecting(pod))) if "podIP" in pod["status"] else []
 
     controller.watch(POD, services)
 
 
 def _current_endpoints(controller: Reconciler, service: JsonObject) -> list[Endpoint]:
-    pods = controller.informers[POD].in_namespace(namespace_of(service))
-    endpoints = endpoints_of(service, pods, controller.informers[NODE])
+    endpoints = endpoints_of(service, selected_pods(controller.informers, service), controller.informers[NODE])
     return [endpoint for endpoint in endpoints if _family(endpoint) in service["spec"].get("ipFamilies", ["IPv4"])]
 
 

@@ -300,6 +300,8 @@ class JobProgress:
 
     def surplus(self) -> list[JsonObject]:
         """Return the active pods to delete."""
+        if not self.is_indexed and len(self.active) <= self._wanted():
+            return []
         pods = deletion_order(self.active)
         if self.is_indexed:
             best = {self._index(pod): pod for pod in pods}

@@ -19,6 +19,7 @@ from crdkit.simulation.controllers.job_progress import (
     finish_time,
     is_tracked,
 )
+from crdkit.simulation.controllers.pod_groups import PodOwner, PodState
 from crdkit.simulation.objects import (
     JOB,
     MAX_PODS,
@@ -29,7 +30,6 @@ from crdkit.simulation.objects import (
     name_of,
     new_pod,
     seconds_of,
-    selects,
     uid_of,
     with_annotations,
     with_labels,
@@ -73,6 +73,11 @@ def _with_index(container: JsonObject) -> JsonObject:
     return container if is_set else container | {"env": [*variables, _INDEX_VARIABLE]}
 
 
+def _still_matters(job: JsonObject, pod: PodState) -> bool:
+    """Return whether a Job needs a pod for its decisions. One that it has counted only shows its index's attempts."""
+    return not pod.is_finished or pod.has_finalizers or "backoffLimitPerIndex" in job["spec"]
+
+
 def _is_external(job: JsonObject) -> bool:
     return bool(job["spec"].get("managedBy", _MANAGER) != _MANAGER)
 
@@ -84,14 +89,14 @@ async def _release(controller: Reconciler, pod: JsonObject) -> None:
         await controller.update(POD, with_metadata(pod, finalizers=finalizers))
 
 
-class JobController(Reconciler):
+class JobController(PodOwner):
     """Runs the pods of Jobs until enough have succeeded or failed."""
 
     kind, component = JOB, "job-controller"
 
     @override
     def setup(self) -> None:
-        self.watch_children(POD)
+        super().setup()
         self._failures: dict[str, tuple[str, int, float]] = {}
         """For each Job's key: its UID, how many pods have failed since the last success, and when the last did."""
 
@@ -103,8 +108,9 @@ class JobController(Reconciler):
     async def sync_object(self, obj: JsonObject) -> None:
         if _is_external(obj) or final_condition(obj) or is_deleted(obj):
             return
-        pods = await self.claim(obj, POD, partial(selects, obj["spec"]["selector"]))
-        progress = JobProgress(obj, pods, self.clock.now())
+        pods = await self.claim_pods(obj)
+        room = max(MAX_PODS - len(pods), 0)
+        progress = JobProgress(obj, pods.select(partial(_still_matters, obj)), self.clock.now())
         if obj["spec"]["suspend"] and not progress.outcome and self.registry.kube.has(Feature.MUTABLE_SUSPENDED_JOBS):
             progress.status.pop("startTime", None)
         self.wake_at(obj, progress.deadline)
@@ -119,9 +125,9 @@ class JobController(Reconciler):
         elif "backoffLimitPerIndex" in obj["spec"] or self._retry_time(obj) <= self.clock.now():
             for due in map(progress.retry_time, progress.retried):
                 self.wake_at(obj, due if due > self.clock.now() else float("inf"))
-            if len(pods) >= MAX_PODS and next(progress.missing(), None) is not None:
+            if not room and next(progress.missing(), None) is not None:
                 self.warn(obj, NOT_SIMULATED, f"the Job has {MAX_PODS:,} pods, and gets no more")
-            indexes = islice(progress.missing(), max(MAX_PODS - len(pods), 0))
+            indexes = islice(progress.missing(), room)
             await self.create_pods(obj, (build_pod(obj, index, progress.retried.get(index)) for index in indexes))
         else:
             self.wake_at(obj, self._retry_time(obj))

@@ -10,28 +10,23 @@ from typing import override
 
 from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import annotations_of, labels_of
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.controllers.client import is_concurrent_change
-from crdkit.apiserver.resources.core.pod.conditions import is_finished
+from crdkit.simulation.controllers.pod_groups import PodGroups, PodOwner
 from crdkit.simulation.objects import (
     MAX_PODS,
-    POD,
     REPLICA_SET,
     REPLICATION_CONTROLLER,
-    available_at,
     condition_of,
     integer,
-    is_active,
     is_deleted,
     is_ready,
     new_pod,
-    next_available,
     seconds_of,
-    selects,
     with_condition,
     without_condition,
 )
-from crdkit.simulation.reconciler import Reconciler, RequestFailed
+from crdkit.simulation.reconciler import RequestFailed
 
 
 def deletion_order(pods: Sequence[JsonObject]) -> list[JsonObject]:
@@ -54,19 +49,17 @@ def deletion_order(pods: Sequence[JsonObject]) -> list[JsonObject]:
     return sorted(pods, key=rank)
 
 
-def status_of(obj: JsonObject, pods: Sequence[JsonObject], error: RequestFailed | None, now: float) -> JsonObject:
+def status_of(obj: JsonObject, pods: PodGroups, error: RequestFailed | None, now: float) -> JsonObject:
     """Return the status of a ReplicaSet or ReplicationController, given its pods and its last rejected request."""
-    active, spec = [pod for pod in pods if is_active(pod)], obj["spec"]
-    labels = labels_of(spec["template"]).items()
     status: JsonObject = obj["status"] | {
         "observedGeneration": obj["metadata"]["generation"],
-        "replicas": len(active),
-        "fullyLabeledReplicas": sum(labels <= labels_of(pod).items() for pod in active),
-        "readyReplicas": sum(map(is_ready, active)),
-        "availableReplicas": sum(available_at(pod, spec.get("minReadySeconds", 0)) <= now for pod in active),
+        "replicas": pods.count(lambda pod: pod.is_active),
+        "fullyLabeledReplicas": pods.count(lambda pod: pod.is_active and pod.has_template_labels),
+        "readyReplicas": pods.count(lambda pod: pod.is_active and pod.is_ready),
+        "availableReplicas": pods.count(lambda pod: pod.is_active and pod.available_at <= now),
     }
     if obj["kind"] == REPLICA_SET.kind:
-        status["terminatingReplicas"] = sum(is_deleted(pod) and not is_finished(pod) for pod in pods)
+        status["terminatingReplicas"] = pods.count(lambda pod: pod.is_deleted and not pod.is_finished)
     if error is None:
         return without_condition(status, "ReplicaFailure")
     if condition_of(status, "ReplicaFailure"):  # Each attempt's message names another pod.
@@ -74,33 +67,29 @@ def status_of(obj: JsonObject, pods: Sequence[JsonObject], error: RequestFailed 
     return with_condition(status, "ReplicaFailure", True, now, reason=error.reason, message=str(error))
 
 
-class ReplicaSetController(Reconciler):
+class ReplicaSetController(PodOwner):
     """Creates and deletes the pods of ReplicaSets."""
 
     kind, component = REPLICA_SET, "replicaset-controller"
 
     @override
-    def setup(self) -> None:
-        self.watch_children(POD)
-
-    @override
     async def sync_object(self, obj: JsonObject) -> None:
-        selector, pods = self.selector(obj), self.informers[POD]
-        active = list(filter(is_active, await self.claim(obj, POD, lambda pod: selects(selector, pod))))
-        missing = 0 if is_deleted(obj) else min(obj["spec"]["replicas"], MAX_PODS) - len(active)
+        pods = await self.claim_pods(obj)
+        active = pods.count(lambda pod: pod.is_active)
+        missing = 0 if is_deleted(obj) else min(obj["spec"]["replicas"], MAX_PODS) - active
         error = None
         try:
             if missing > 0:
                 await self.create_pods(obj, repeat(new_pod(obj, obj["spec"]["template"]), missing))
             elif missing < 0:
-                await self.delete_pods(obj, deletion_order(active)[:-missing])
+                await self.delete_pods(obj, deletion_order(pods.select(lambda pod: pod.is_active))[:-missing])
         except RequestFailed as failure:
             if is_concurrent_change(failure):
                 raise
             error = failure
-        now, owned = self.clock.now(), pods.controlled_by(obj)
-        self.wake_at(obj, next_available(owned, obj["spec"].get("minReadySeconds", 0), now))
-        await self.update_status(self.kind, obj, status_of(obj, owned, error, now))
+        now, pods = self.clock.now(), self.pods_of(obj)
+        self.wake_at(obj, pods.next_available(now))
+        await self.update_status(self.kind, obj, status_of(obj, pods, error, now))
         if error is not None:
             raise error
 

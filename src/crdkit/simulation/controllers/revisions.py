@@ -1,15 +1,14 @@
 """Keeps the pod templates of StatefulSets and DaemonSets in ControllerRevisions, for updates and rollbacks."""
 
 from collections.abc import Collection, Sequence
-from typing import ClassVar, Final
+from itertools import count
+from typing import ClassVar, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
+from crdkit.simulation.controllers.pod_groups import PodOwner
 from crdkit.simulation.objects import REVISION, child_metadata, digest, name_of, namespace_of, selects, with_labels
-from crdkit.simulation.reconciler import Reconciler
-
-REVISION_LABEL: Final = "controller-revision-hash"
 
 
 def template_of(revision: JsonObject) -> JsonObject:
@@ -36,17 +35,22 @@ def expired(owner: JsonObject, revisions: Sequence[JsonObject], in_use: Collecti
     return unused[: max(len(unused) - owner["spec"]["revisionHistoryLimit"], 0)]
 
 
-class RevisionController(Reconciler):
+class RevisionController(PodOwner):
     """The base class of controllers that keep a history of templates. ``hash_label`` labels each with its hash."""
 
     hash_label: ClassVar[str]
+
+    @override
+    def setup(self) -> None:
+        super().setup()
+        self.watch_children(REVISION)
 
     async def latest_revision(self, owner: JsonObject) -> JsonObject:
         """Return the ControllerRevision of an object's current template, after making it the newest or creating it."""
         template = owner["spec"]["template"]
         revisions = await self.claim(owner, REVISION, lambda revision: selects(owner["spec"]["selector"], revision))
         highest = max((revision["revision"] for revision in revisions), default=0)
-        for collisions in range(len(self.informers[REVISION].in_namespace(namespace_of(owner))) + 1):
+        for collisions in count():
             suffix = digest([template, collisions])
             name = f"{name_of(owner)[:242]}-{suffix}"
             equal = [

@@ -3,9 +3,10 @@
 See https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
-from typing import NamedTuple, override
+from itertools import filterfalse
+from typing import NamedTuple, cast, override
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.time_slice import time_sliced
@@ -13,23 +14,21 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
-from crdkit.simulation.controllers.revisions import REVISION_LABEL, RevisionController, template_of
+from crdkit.simulation.controllers.pod_groups import REVISION_LABEL, Member, PodGroups, Test
+from crdkit.simulation.controllers.revisions import RevisionController, template_of
 from crdkit.simulation.objects import (
     CLAIM,
     MAX_PODS,
     POD,
     REVISION,
     STATEFUL_SET,
-    available_at,
     condition_of,
     controller_reference,
     integer,
     is_deleted,
-    is_ready,
     name_of,
     namespace_of,
     new_pod,
-    next_available,
     selects,
     uid_of,
     with_condition,
@@ -65,46 +64,45 @@ def first_updated(stateful_set: JsonObject) -> int:
     return ordinals(stateful_set).start + partition
 
 
-def _to_recreate(stateful_set: JsonObject, pods: Iterable[JsonObject], latest: str) -> list[JsonObject]:
-    """Return the outdated pods that the Recreate strategy deletes first. The list is empty for other strategies."""
-    if stateful_set["spec"]["updateStrategy"]["type"] != "Recreate":
-        return []
-    return [pod for pod in pods if labels_of(pod).get(REVISION_LABEL) != latest]
+def membership(stateful_set: JsonObject, pod: JsonObject) -> Member:
+    """Return the ordinal of a pod as its slot, or its name if it has no ordinal."""
+    if (ordinal := ordinal_of(stateful_set, pod)) < 0:
+        return Member(name_of(pod), belongs=False)
+    return Member(ordinal, selects(stateful_set["spec"]["selector"], pod))
 
 
-def next_changes(stateful_set: JsonObject, pods: Mapping[int, JsonObject], latest: str, now: float) -> PodChanges:
+def _ordinals_of(pods: PodGroups, test: Test) -> set[int]:
+    """Return the ordinals of the StatefulSet's own pods whose state passes a test."""
+    return cast("set[int]", pods.slots(lambda pod: pod.belongs and test(pod)))
+
+
+def next_changes(stateful_set: JsonObject, pods: PodGroups, latest: str, now: float) -> PodChanges:
     """Decide which pods of a StatefulSet to create or delete next. ``latest`` names the revision to update to."""
     spec, wanted = stateful_set["spec"], ordinals(stateful_set)
-
-    def is_available(ordinal: int) -> bool:
-        pod = pods.get(ordinal)
-        return pod is not None and not is_deleted(pod) and available_at(pod, spec.get("minReadySeconds", 0)) <= now
-
-    if outdated := _to_recreate(stateful_set, pods.values(), latest):
-        return PodChanges(delete=[pod for pod in outdated if not is_deleted(pod)])
-    surplus = sorted((ordinal for ordinal in pods if ordinal not in wanted), reverse=True)
+    if spec["updateStrategy"]["type"] == "Recreate" and pods.count(lambda pod: pod.revision != latest):
+        return PodChanges(delete=pods.select(lambda pod: pod.revision != latest and not pod.is_deleted))
+    present = _ordinals_of(pods, lambda _: True)
+    available = _ordinals_of(pods, lambda pod: not pod.is_deleted and pod.available_at <= now)
+    surplus = sorted(present.difference(wanted), reverse=True)
     if spec["podManagementPolicy"] == "Parallel":
-        considered = [*wanted, *surplus]
-    elif (blocking := next((ordinal for ordinal in wanted if not is_available(ordinal)), None)) is not None:
+        finished = _ordinals_of(pods, lambda pod: pod.is_finished).difference(surplus)
+        considered = [*sorted(finished.union(filterfalse(present.__contains__, wanted))), *surplus]
+    elif (blocking := next(filterfalse(available.__contains__, wanted), None)) is not None:
         considered = [blocking]
     else:  # An unavailable pod may go only if all pods before it are available.
-        is_blocked = bool(surplus) and not is_available(surplus[0]) and not all(map(is_available, surplus[1:]))
+        is_blocked = bool(surplus) and surplus[0] not in available and not available.issuperset(surplus[1:])
         considered = [] if is_blocked else surplus[:1]
-    doomed = [
-        pods[index] for index in considered if index in pods and (index not in wanted or is_finished(pods[index]))
-    ]
-    changes = PodChanges(
-        [index for index in considered if index not in pods], [pod for pod in doomed if not is_deleted(pod)]
-    )
+    existing = ((index, pods.by_slot[index]) for index in considered if index in present)
+    doomed = [pod for index, pod in existing if (index not in wanted or is_finished(pod)) and not is_deleted(pod)]
+    changes = PodChanges([index for index in considered if index not in present], doomed)
     is_waiting = spec["podManagementPolicy"] != "Parallel" and (considered or surplus)
     if any(changes) or is_waiting or spec["updateStrategy"]["type"] != "RollingUpdate":
         return changes
-    for ordinal in reversed(range(first_updated(stateful_set), wanted.stop)):
-        if labels_of(pods[ordinal]).get(REVISION_LABEL) != latest and not is_deleted(pods[ordinal]):
-            return PodChanges(delete=[pods[ordinal]])
-        if not is_available(ordinal):
-            break
-    return PodChanges()
+    # From the highest ordinal down, the update replaces an outdated pod, or waits for an unavailable one.
+    outdated = _ordinals_of(pods, lambda pod: pod.revision != latest and not pod.is_deleted)
+    done = available - outdated
+    turn = next(filterfalse(done.__contains__, reversed(range(first_updated(stateful_set), wanted.stop))), None)
+    return PodChanges(delete=[pods.by_slot[turn]] if turn in outdated else ())
 
 
 def build_pod(stateful_set: JsonObject, ordinal: int, revision: JsonObject) -> JsonObject:
@@ -153,18 +151,18 @@ def claim_owners(stateful_set: JsonObject, pod: JsonObject, claim: JsonObject) -
 
 
 def status_of(
-    stateful_set: JsonObject, pods: Sequence[JsonObject], current: str, latest: str, now: float, *, kube: KubeVersion
+    stateful_set: JsonObject, pods: PodGroups, current: str, latest: str, now: float, *, kube: KubeVersion
 ) -> JsonObject:
     """Return the status of a StatefulSet. ``current`` and ``latest`` name the revisions before and after the update."""
     spec = stateful_set["spec"]
-    revisions = [labels_of(pod).get(REVISION_LABEL) for pod in pods if not is_deleted(pod)]
-    ready = sum(map(is_ready, pods))
+    updated = pods.count(lambda pod: pod.revision == latest and not pod.is_deleted)
+    ready = pods.count(lambda pod: pod.is_ready)
     can_complete = spec["updateStrategy"]["type"] == "RollingUpdate" or kube.has(Feature.ON_DELETE_UPDATE_COMPLETES)
-    is_complete = can_complete and min(revisions.count(latest), ready) >= spec["replicas"]
+    is_complete = can_complete and min(updated, ready) >= spec["replicas"]
     status: JsonObject = stateful_set["status"]
     if spec["updateStrategy"]["type"] == "Recreate":
         is_complete &= len(pods) == spec["replicas"]
-        has_old_pods = bool(_to_recreate(stateful_set, pods, latest))
+        has_old_pods = bool(pods.count(lambda pod: pod.revision != latest))
         status = _with_progress(
             status, now, has_old_pods=has_old_pods, is_complete=is_complete, is_new=current != latest
         )
@@ -174,11 +172,11 @@ def status_of(
         "observedGeneration": stateful_set["metadata"]["generation"],
         "replicas": len(pods),
         "readyReplicas": ready,
-        "availableReplicas": sum(available_at(pod, spec.get("minReadySeconds", 0)) <= now for pod in pods),
+        "availableReplicas": pods.count(lambda pod: pod.available_at <= now),
         "currentRevision": current,
-        "currentReplicas": revisions.count(current),
+        "currentReplicas": pods.count(lambda pod: pod.revision == current and not pod.is_deleted),
         "updateRevision": latest,
-        "updatedReplicas": revisions.count(latest),
+        "updatedReplicas": updated,
     }
     return {"collisionCount": 0} | status
 
@@ -206,9 +204,23 @@ class StatefulSetController(RevisionController):
 
     @override
     def setup(self) -> None:
-        self.watch_children(POD)
-        self.watch_children(REVISION)
+        super().setup()
         self.watch(CLAIM, lambda claim: self.objects.in_namespace(namespace_of(claim)) if is_deleted(claim) else ())
+        self.informers[CLAIM].handlers.append(self._on_claim_change)
+
+    @override
+    def membership(self, owner: JsonObject, pod: JsonObject) -> Member:
+        return membership(owner, pod)
+
+    def _on_claim_change(self, _old: JsonObject | None, claim: JsonObject | None) -> None:
+        """Have the next pass check the owners of a claim, whose name ends with that of its pod."""
+        if claim is None:
+            return
+        *words, suffix = name_of(claim).split("-")
+        for start in range(1, len(words)):
+            if obj := self.objects.get(namespace_of(claim), "-".join(words[start:])):
+                pods = self.pods_of(obj)
+                pods.unchecked |= pods.by_slot.keys() & {integer(suffix, -1)}
 
     @override
     async def sync_object(self, obj: JsonObject) -> None:
@@ -216,21 +228,20 @@ class StatefulSetController(RevisionController):
             return
         latest = await self.latest_revision(obj)
         current = self.informers[REVISION].get(namespace_of(obj), obj["status"].get("currentRevision", "")) or latest
-        selector = obj["spec"]["selector"]
-        pods = await self.claim(obj, POD, lambda pod: selects(selector, pod) and ordinal_of(obj, pod) >= 0)
+        pods = await self.claim_pods(obj)
         try:
             await self._apply_retention_policy(obj, pods)
-            changes = next_changes(obj, {ordinal_of(obj, pod): pod for pod in pods}, name_of(latest), self.clock.now())
+            changes = next_changes(obj, self.pods_of(obj), name_of(latest), self.clock.now())
             await self.delete_pods(obj, changes.delete)
             if await self._prepare_claims(obj, changes.create[:BATCH]):
                 revisions = ((index, current if index < first_updated(obj) else latest) for index in changes.create)
                 await self.create_pods(obj, (build_pod(obj, *pair) for pair in revisions))
         finally:
-            now, pods = self.clock.now(), self.informers[POD].controlled_by(obj)
-            self.wake_at(obj, next_available(pods, obj["spec"].get("minReadySeconds", 0), now))
+            now, pods = self.clock.now(), self.pods_of(obj)
+            self.wake_at(obj, pods.next_available(now))
+            in_use = {name_of(current), name_of(latest), *(state.revision for state in pods.states())}
             status = status_of(obj, pods, name_of(current), name_of(latest), now, kube=self.registry.kube)
             await self.update_status(STATEFUL_SET, obj, status)
-        in_use = {name_of(current), name_of(latest), *(labels_of(pod).get(REVISION_LABEL, "") for pod in pods)}
         await self.truncate_history(obj, in_use)
 
     async def _prepare_claims(self, obj: JsonObject, missing_pods: Sequence[int]) -> bool:
@@ -251,11 +262,19 @@ class StatefulSetController(RevisionController):
             self.queue.add(self.key_of(obj))
         return not missing
 
-    async def _apply_retention_policy(self, obj: JsonObject, pods: Sequence[JsonObject]) -> None:
-        async for pod in time_sliced(pods):
-            for claim in filter(None, map(self._stored, build_claims(obj, ordinal_of(obj, pod)))):
-                if (owners := claim_owners(obj, pod, claim)) != claim["metadata"].get("ownerReferences", []):
-                    await self.update(CLAIM, with_metadata(claim, ownerReferences=owners))
+    async def _apply_retention_policy(self, obj: JsonObject, pods: PodGroups) -> None:
+        """Correct the owners of the claims of each pod that has changed, or whose claims or StatefulSet have."""
+        async for slot in time_sliced(list(pods.unchecked)):
+            if (pod := pods.by_slot.get(slot)) and (changed := list(self._with_new_owners(obj, pod))):
+                for claim in changed:
+                    await self.update(CLAIM, claim)
+            else:
+                pods.unchecked.discard(slot)
+
+    def _with_new_owners(self, obj: JsonObject, pod: JsonObject) -> Iterator[JsonObject]:
+        for claim in filter(None, map(self._stored, build_claims(obj, ordinal_of(obj, pod)))):
+            if (owners := claim_owners(obj, pod, claim)) != claim["metadata"].get("ownerReferences", []):
+                yield with_metadata(claim, ownerReferences=owners)
 
     def _stored(self, claim: JsonObject) -> JsonObject | None:
         return self.informers[CLAIM].get(namespace_of(claim), name_of(claim))

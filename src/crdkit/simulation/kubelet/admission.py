@@ -26,7 +26,7 @@ class Rejection(NamedTuple):
 def rejections(pod: JsonObject, node: JsonObject, neighbors: Sequence[JsonObject] | None) -> Iterator[Rejection]:
     """Yield why a pod does not fit a Node, in the order in which a kubelet checks.
 
-    ``neighbors`` are the other pods on the Node, or None if the scheduler has checked resources and ports.
+    ``neighbors`` are the other pods on the Node, or None if it is known that resources and ports suffice.
     """
     spec = pod["spec"]
     system = node["status"].get("nodeInfo", {}).get("operatingSystem") or "linux"
@@ -36,7 +36,7 @@ def rejections(pod: JsonObject, node: JsonObject, neighbors: Sequence[JsonObject
     if spec.get("os", {}).get("name", system) != system:
         yield Rejection("PodOSNotSupported", "Failed to admit pod as the OS field doesn't match node OS")
     if neighbors is not None:
-        yield from shortages(pod, node, neighbors)
+        yield from shortages(pod, node, sum(map(demands, neighbors), Counter()))
     if not matches_node(spec, node):
         yield _failed_predicate("NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
     if neighbors is not None and _has_taken_port(pod, neighbors):
@@ -55,13 +55,10 @@ def _has_taken_port(pod: JsonObject, neighbors: Sequence[JsonObject]) -> bool:
     )
 
 
-def shortages(pod: JsonObject, node: JsonObject, neighbors: Sequence[JsonObject]) -> Iterator[Rejection]:
-    """Yield each resource of which a Node has too little for a pod, beside the pod's ``neighbors``."""
+def shortages(pod: JsonObject, node: JsonObject, used: Counter[str]) -> Iterator[Rejection]:
+    """Yield each resource of which a Node has too little for a pod, beside what its other pods have ``used``."""
     allocatable = node["status"].get("allocatable", {})
     wanted = demands(pod)
-    used = Counter({"pods": 1000 * len(neighbors)})
-    if wanted.keys() != {"pods"}:  # This saves a pass over the Node's pods for a pod without requests.
-        used = sum(map(demands, neighbors), Counter())
     # A kubelet ignores an extended resource that its Node lacks, since a scheduler's extender may manage it.
     others = sorted(name for name in wanted if name in allocatable or "/" not in name)
     for name in dict.fromkeys((*_STANDARD_RESOURCES, *others)):

@@ -9,7 +9,7 @@ from crdkit.simulation.informers import Informers
 from crdkit.simulation.kubelet import admission
 from crdkit.simulation.kubelet.containers import Container, describe_pod
 from crdkit.simulation.objects import CLAIM, NODE, POD, VOLUME, claims_of, namespace_of, uid_of
-from crdkit.simulation.placement import occupies_node
+from crdkit.simulation.placement import NodeUsage, occupies_node
 
 
 def user_fault(pod: JsonObject, container: JsonObject) -> str:
@@ -46,13 +46,13 @@ def neighbors_of(pod: JsonObject, informers: Informers) -> list[JsonObject]:
     return [other for other in pods if occupies_node(other) and uid_of(other) != uid_of(pod)]
 
 
-def node_gaps(pod: JsonObject, informers: Informers) -> Iterator[gaps.Gap]:
+def node_gaps(pod: JsonObject, informers: Informers, usage: NodeUsage) -> Iterator[gaps.Gap]:
     """Yield the gaps that let a pod start, or be resized, where a real Node would not."""
     status = pod["status"]
     node = informers[NODE].get("", pod["spec"]["nodeName"])
     if node is None or status.get("observedGeneration") == pod["metadata"].get("generation", 0):
         return
-    if status.get("phase") == "Running" and any(admission.shortages(pod, node, neighbors_of(pod, informers))):
+    if status.get("phase") == "Running" and any(admission.shortages(pod, node, usage.beside(pod))):
         yield gaps.RESIZE_REJECTION
     if any(_is_attached_elsewhere(pod, name, informers) for name in claims_of(pod)):
         yield gaps.ATTACHMENT

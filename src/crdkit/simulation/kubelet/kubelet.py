@@ -34,6 +34,7 @@ from crdkit.simulation.kubelet.machine import DEFAULT_BEHAVIOR, Machine
 from crdkit.simulation.kubelet.nodes import NODE_NAME, node_user
 from crdkit.simulation.kubelet.script import ExecHandler, LogEntry
 from crdkit.simulation.objects import CLAIM, NODE, POD, controller_of, is_deleted, name_of, seconds_of, uid_of
+from crdkit.simulation.placement import NodeUsage, host_ports
 from crdkit.simulation.recorder import NOT_SIMULATED, EventSource, MissingRule
 
 # Operators dial these addresses, so they are in a reserved range (RFC 1112) where no real machine is.
@@ -86,6 +87,8 @@ class PodKubelet(Machine):
         self._waiting: dict[str, set[str]] = {}
         """For each waiting pod's key: the storage keys of the objects that it needs."""
         self._addresses = (str(_POD_NETWORK[number % (_POD_NETWORK.num_addresses - 2) + 1]) for number in count())
+        self._usage = NodeUsage(self.objects.all())
+        self.objects.handlers.append(self._usage.on_change)
         self.watch(NODE, lambda node: self.objects.indexed("node", name_of(node)))
         for kind in (CONFIG_MAP, SECRET, CLAIM):
             self.subscribe(kind.prefix, self.on_dependency_event)
@@ -120,7 +123,7 @@ class PodKubelet(Machine):
             return
         if not await self._admit(obj):
             return
-        for gap in checks.node_gaps(obj, self.informers):
+        for gap in checks.node_gaps(obj, self.informers, self._usage):
             gap.report(self, obj)
         self._waiting.pop(self.key_of(obj), None)
         has_sandbox = await self._set_up_sandbox(obj, before)
@@ -165,7 +168,9 @@ class PodKubelet(Machine):
         if node is None or is_deleted(pod) or self._is_admitted(pod):
             return True
         neighbors = None
-        if not (is_true(pod, "PodScheduled") and pod["spec"]["schedulerName"] == "default-scheduler"):
+        is_checked = is_true(pod, "PodScheduled") and pod["spec"]["schedulerName"] == "default-scheduler"
+        # A pod that fits beside all others on its Node also fits beside those that have been admitted.
+        if not is_checked and (any(host_ports(pod)) or any(admission.shortages(pod, node, self._usage.beside(pod)))):
             neighbors = list(filter(self._is_admitted, checks.neighbors_of(pod, self.informers)))
         rejection = next(admission.rejections(pod, node, neighbors), None)
         pod_record = self._record_of(pod)

@@ -3,8 +3,7 @@
 See https://kubernetes.io/docs/concepts/scheduling-eviction/kube-scheduler/#kube-scheduler-implementation.
 """
 
-from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
@@ -33,6 +32,7 @@ from crdkit.simulation.placement import (
     NO_PROVISIONER,
     REQUIRED,
     SELECTED_NODE,
+    NodeUsage,
     allowed_nodes,
     best_volume,
     demands,
@@ -58,15 +58,13 @@ def _terms(pod: JsonObject, affinity: str) -> Sequence[JsonObject]:
 
 
 class Filters:
-    """The filters for one pod. ``used`` has the `demands` of the pods on each Node, by the name of the Node.
+    """The filters for one pod.
 
     The constructor raises `Unschedulable` if one of the pod's claims cannot be used.
     """
 
-    def __init__(
-        self, pod: JsonObject, informers: Informers, used: Mapping[str, Counter[str]], kube: KubeVersion
-    ) -> None:
-        self._pod, self._informers, self._used = pod, informers, used
+    def __init__(self, pod: JsonObject, informers: Informers, usage: NodeUsage, kube: KubeVersion) -> None:
+        self._pod, self._informers, self._usage = pod, informers, usage
         self._kube = kube
         self._demands = demands(pod)
         self._claims = [self._claim(name, volume) for name, volume in claims_of(pod).items()]
@@ -93,7 +91,7 @@ class Filters:
             return [f"node(s) had untolerated taint {{{taint['key']}: {taint.get('value', '')}}}"]
         if not matches_node(spec, node):
             return ["node(s) didn't match Pod's node affinity/selector"]
-        if lacking := shortages(self._demands, self._used.get(name_of(node), Counter()), node):
+        if lacking := shortages(self._demands, self._usage.on(name_of(node)), node):
             return lacking
         problems = {
             "node(s) didn't have free ports for the requested pod ports": self._lacks_ports(node),

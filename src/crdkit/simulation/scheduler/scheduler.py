@@ -25,7 +25,7 @@ from crdkit.simulation.objects import (
     with_condition,
     with_spec,
 )
-from crdkit.simulation.placement import BOUND_BY_CONTROLLER, SELECTED_NODE, demands, occupies_node
+from crdkit.simulation.placement import BOUND_BY_CONTROLLER, SELECTED_NODE, NodeUsage, occupies_node, pinned_node
 from crdkit.simulation.reconciler import Reconciler
 from crdkit.simulation.scheduler.filters import Filters, Unschedulable
 
@@ -38,14 +38,14 @@ class Scheduler(Reconciler):
 
     @override
     def setup(self) -> None:
-        self._used: dict[str, Counter[str]] = {}
+        self._usage = NodeUsage(self.objects.all())
         self._replicas: Counter[tuple[str, str]] = Counter()
         """The number of pods, by the name of their Node and the UID of their controller."""
         self._unschedulable: dict[str, int] = {}
         """The priority of each pod that waits for the cluster to change, by its key."""
         for pod in self.objects.all():
             self._on_pod_change(None, pod)
-        self.objects.handlers.append(self._on_pod_change)
+        self.objects.handlers += (self._usage.on_change, self._on_pod_change)
         for kind in (NODE, CLAIM, VOLUME, STORAGE_CLASS, NAMESPACE):
             self.informers[kind].handlers.append(lambda *_: self._retry_unschedulable())
 
@@ -66,12 +66,9 @@ class Scheduler(Reconciler):
         for pod, sign in ((old, -1), (new, 1)):
             if pod is not None:
                 node, owner = pod["spec"]["nodeName"], controller_of(pod).get("uid", "")
-                self._used.setdefault(node, Counter()).update({name: sign * n for name, n in demands(pod).items()})
                 self._replicas[node, owner] += sign
                 if not self._replicas[node, owner]:
                     del self._replicas[node, owner]
-                if not self._used[node]["pods"]:
-                    del self._used[node]
         if old:
             self._retry_unschedulable()
         elif new:  # Another pod on a Node helps only those that want to be near one.
@@ -97,12 +94,15 @@ class Scheduler(Reconciler):
         self._unschedulable[self.key_of(obj)] = obj["spec"].get("priority", 0)
         nodes = self.informers[NODE].all()
         try:
-            filters = Filters(obj, self.informers, self._used, self.registry.kube)
+            filters = Filters(obj, self.informers, self._usage, self.registry.kube)
         except Unschedulable as error:
             await self._report(obj, len(nodes), str(error))
             return
         if filters.is_binding():
             return
+        pinned = self.informers[NODE].get("", pinned_node(obj["spec"]))
+        if pinned and not filters.problems(pinned):  # Only a failure needs the problems of the other Nodes.
+            nodes = [pinned]
         problems = [filters.problems(node) for node in nodes]
         if feasible := [node for node, found in zip(nodes, problems, strict=True) if not found]:
             node = self._least_crowded(obj, feasible)
@@ -116,7 +116,7 @@ class Scheduler(Reconciler):
 
         def crowding(node: JsonObject) -> tuple[int, int, str]:
             name = name_of(node)
-            return self._replicas[name, owner], self._used.get(name, Counter())["pods"], name
+            return self._replicas[name, owner], self._usage.on(name)["pods"], name
 
         return min(nodes, key=crowding)
 
