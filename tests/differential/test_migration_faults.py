@@ -121,6 +121,8 @@ def create_in(apps: Apps, namespace: str) -> str:
 def test_no_error_counts_as_a_write(apps: Apps, faults: Faults, request_: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(crds, "_DISCOVERY_SECONDS", 0.0)
     deleted = {"group": "example.com", "kind": f"{apps.singular}s", "name": "a"}
+    if request_ == READ:  # An object is read by itself only if no list has provided it.
+        faults.rules[r"GET /apis/example.com/v2/app\d+s\?"] = lambda _: rejection(500)
     for code in CODES:
         faults.rules[request_] = lambda _, code=code: rejection(code, details=deleted)
         assert_keeps_old_version(apps, f"fault {code}")

@@ -1,5 +1,6 @@
 """`crdkit versions migrate-storage` against a running server."""
 
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -230,3 +231,77 @@ def test_stored_version_that_the_crd_does_not_have(server, api):
     path = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}/status"
     api.call("PATCH", path, {"status": {"storedVersions": ["v0", "v1"]}}, content_type="application/merge-patch+json")
     assert run(server, "--dry-run", NAME) == (0, f"{NAME}: 0 objects, stored as v0, v1, to be stored as v1\n", "")
+
+
+def record_object_requests(monkeypatch, before=lambda method, path: None) -> list[tuple[str, str]]:
+    """Record the method and the path of each request for one Kiln. ``before`` is called for every request."""
+    requests, call = [], client.Client.call
+
+    def record(self, method, path, *arguments, **options):
+        before(method, path)
+        if "/kilns/" in path:
+            requests.append((method, path.removeprefix("/apis/example.com/")))
+        return call(self, method, path, *arguments, **options)
+
+    monkeypatch.setattr(client.Client, "call", record)
+    return requests
+
+
+def test_an_object_takes_one_dry_run_and_one_write(server, api, monkeypatch):
+    monkeypatch.setattr(client, "PAGE_SIZE", 2)
+    server.apply(crd("v1beta1"))
+    create_kilns(api, 5)
+    server.apply(crd("v1"))
+    requests = record_object_requests(monkeypatch)
+    assert run(server, NAME)[0] == 0
+    kinds = Counter((method, path.partition("/")[0], "dryRun" in path) for method, path in requests)
+    assert kinds == {("PATCH", "v1", True): 5, ("PATCH", "v1", False): 5}
+
+
+def test_the_old_version_gets_a_dry_run_if_the_write_changes_a_value(server, api, monkeypatch):
+    server.apply(crd("v1beta1"))
+    create_kilns(api, 1)
+    defaulting, schema = crd("v1"), {"type": "object", "properties": {"heat": {"type": "integer", "default": 900}}}
+    defaulting["spec"]["versions"][1]["schema"] = {"openAPIV3Schema": schema}
+    server.apply(defaulting)
+    requests = record_object_requests(monkeypatch)
+    assert "heat would be added" in run(server, NAME)[2]
+    assert {path.partition("/")[0] for _, path in requests if "dryRun" in path} == {"v1beta1", "v1"}
+
+
+@pytest.mark.parametrize("is_dry_run", [True, False])
+def test_an_object_that_changes_after_its_list_is_read_again(server, api, monkeypatch, is_dry_run):
+    server.apply(crd("v1beta1"))
+    body = {"apiVersion": "example.com/v1beta1", "kind": "Kiln", "metadata": {"name": "k0"}, "spec": {"heat": 20}}
+    api.call("POST", "/apis/example.com/v1beta1/namespaces/default/kilns", body)
+    server.apply(crd("v1"))
+    url, pending = "/apis/example.com/v1beta1/namespaces/default/kilns/k0", [{"spec": {"heat": 900}}]
+
+    def interfere(method, path):
+        if pending and method == "PATCH" and ("dryRun" in path) == is_dry_run:
+            api.call("PATCH", f"{url}?fieldManager=potter", pending.pop(), content_type="application/merge-patch+json")
+
+    requests = record_object_requests(monkeypatch, interfere)
+    assert run(server, NAME)[0] == 0
+    assert ("GET", "v1/namespaces/default/kilns/k0") in requests
+    kiln = api.call("GET", url)
+    assert kiln["spec"] == {"heat": 900}
+    entries = {entry["manager"]: entry for entry in kiln["metadata"]["managedFields"]}
+    assert (entries["potter"]["apiVersion"], entries["potter"]["fieldsV1"]) == (
+        "example.com/v1",
+        {"f:spec": {"f:heat": {}}},
+    )
+
+
+def test_objects_are_read_one_by_one_if_a_version_cannot_be_listed(server, api, monkeypatch):
+    server.apply(crd("v1beta1"))
+    create_kilns(api, 2)
+    server.apply(crd("v1"))
+
+    def fail_lists(_method, path):
+        if path.startswith("/apis/example.com/v1/kilns?"):
+            raise client.ApiError(500, "conversion failed", {})
+
+    requests = record_object_requests(monkeypatch, fail_lists)
+    assert run(server, NAME) == (0, f"{NAME}: 2 objects written; now stored only as v1\n", "")
+    assert ("GET", "v1/namespaces/default/kilns/k1") in requests

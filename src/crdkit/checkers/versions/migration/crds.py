@@ -1,8 +1,10 @@
 """Reads a CRD and lists its objects for a migration, and checks each response. Nothing here writes."""
 
+import logging
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from http import HTTPStatus
+from itertools import repeat
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd import decoding, versions
@@ -20,6 +22,8 @@ from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.checkers.manifests.identity import entry_versions
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.entry_conversion import uses_webhook
+
+logger = logging.getLogger(__name__)
 
 CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _DISCOVERY_SECONDS: Final = 30.0
@@ -192,17 +196,21 @@ def predict_losses(crd: JsonObject) -> list[str]:
     ]
 
 
-def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[ObjectReference]:
+def scan(
+    client: Client, crd: JsonObject, advance: Callable[[], None], *, is_migrated: bool = False
+) -> list[ObjectReference]:
     """List the names and resourceVersions of a CRD's objects, calling ``advance`` for each to show progress.
 
     Listing in one API version fails if any object cannot be converted to it. The served versions are therefore tried in
-    turn, starting with the old versions in which objects may be stored. Raises `ApiError` if all of them fail.
+    turn, starting with the old versions in which objects may be stored, or with the storage version if the CRD
+    ``is_migrated``. Raises `ApiError` if all of them fail.
     The lists have a limit and no selector, so the server reads them from etcd instead of responding with 429.
     """
     stored = stored_versions(crd)
     errors = []
     for version in sorted(
-        served_versions(crd), key=lambda version: (version == storage_version(crd), version not in stored)
+        served_versions(crd),
+        key=lambda version: ((version == storage_version(crd)) != is_migrated, version not in stored),
     ):
         references = []
         try:
@@ -216,6 +224,28 @@ def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[O
     if errors:
         raise errors[0]
     return []
+
+
+def read_ahead(
+    client: Client, crd: JsonObject, version: str, objects: Sequence[ObjectReference]
+) -> Iterator[JsonObject | None]:
+    """Yield each of some scanned objects in one version, from a list that is read page by page as it is needed.
+
+    An item is None if the list lacks the object or has failed, as it does if any object cannot be converted. The caller
+    then gets that object by itself, and so finds the error that applies to it.
+    """
+    positions = {reference.uid: position for position, reference in enumerate(objects)}
+    done = 0
+    try:
+        for obj in client.list(collection_path(crd, version)) if objects else ():
+            require(obj, "metadata.uid", "metadata.resourceVersion")
+            if (position := positions.get(obj["metadata"]["uid"], -1)) >= done:
+                yield from repeat(None, position - done)
+                yield obj
+                done = position + 1
+    except ApiError as error:
+        logger.debug("cannot list the objects in %s: %s", version, error)
+    yield from repeat(None, len(objects) - done)
 
 
 def reference_to(crd: JsonObject, obj: JsonObject) -> ObjectReference:

@@ -14,9 +14,17 @@ from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, is_empty
+from crdkit.apimachinery.meta.values import deep_copy, deep_equal, is_empty
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
-from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero, is_map, means_the_same
+from crdkit.checkers.comparison import (
+    CONVERTIBLE_METADATA,
+    Difference,
+    Outcome,
+    compare_resources,
+    is_empty_or_zero,
+    is_map,
+    means_the_same,
+)
 from crdkit.checkers.remote.client import Client
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER
@@ -55,7 +63,8 @@ def with_defaults(obj: JsonObject, schema: Structural) -> JsonObject:
 
     A server adds only the defaults of the version in which the object is stored, and not of the version that is read.
     """
-    defaulted: JsonObject = deep_copy(obj)
+    # The metadata is the larger part of many objects, and a schema cannot declare its nested fields.
+    defaulted = {name: dict(value) if name == "metadata" else deep_copy(value) for name, value in obj.items()}
     Defaulter(schema).apply(defaulted)
     return defaulted
 
@@ -65,6 +74,19 @@ def write_dry_run(client: Client, path: str, obj: JsonObject, schema: Structural
     patch = {"metadata": {"resourceVersion": obj["metadata"]["resourceVersion"]}}
     after = client.call("PATCH", f"{path}?dryRun=All&fieldManager={FIELD_MANAGER}", patch, content_type=MERGE_PATCH)
     return DryRun(schema, obj, after)
+
+
+def shows_all_values(dry_run: DryRun, other: JsonObject) -> bool:
+    """Return whether a dry run has kept exactly the values of ``other``, which is its object in another version."""
+    if other["metadata"].get("resourceVersion") != dry_run.before["metadata"]["resourceVersion"]:
+        return False
+    values = _values(other)
+    return deep_equal(values, _values(dry_run.before)) and deep_equal(values, _values(dry_run.after))
+
+
+def _values(obj: JsonObject) -> JsonObject:
+    """Return the parts of an object that a conversion must keep."""
+    return obj | {"apiVersion": "", "metadata": {name: obj["metadata"].get(name) for name in CONVERTIBLE_METADATA}}
 
 
 def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:

@@ -11,10 +11,10 @@ https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resou
 """
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import field
-from functools import cached_property
+from functools import cached_property, partial
 from http import HTTPStatus
 from typing import Final
 
@@ -30,6 +30,7 @@ from crdkit.checkers.versions.migration.crds import (
     ObjectReference,
     checked,
     collection_path,
+    read_ahead,
     reference_to,
     require,
     scan,
@@ -39,12 +40,21 @@ from crdkit.checkers.versions.migration.crds import (
     version_schemas,
     write_version,
 )
-from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter
-from crdkit.checkers.versions.migration.lost_values import Problem, find_changed_values, with_defaults, write_dry_run
+from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
+from crdkit.checkers.versions.migration.lost_values import (
+    DryRun,
+    Problem,
+    find_changed_values,
+    shows_all_values,
+    with_defaults,
+    write_dry_run,
+)
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
 
 _THREADS: Final = 8
 """How many objects are handled at a time. It bounds the load on the API server and on the webhook."""
+_READ_AHEAD: Final = 8 * _THREADS
+"""How many objects are taken from the lists before their turn."""
 _ATTEMPTS: Final = 5
 """How often an object is read and written if the write keeps conflicting with other clients.
 
@@ -60,6 +70,9 @@ _REMEDIES: Final = {
     "request to convert CR from an invalid group/version": "add the removed version to the CRD again",
 }
 """The remedy for unreadable objects, keyed by a part of the server's error message."""
+
+type _Listed = Mapping[str, JsonObject]
+"""An object in each version in which a list had it. It may be outdated, so each request names its resourceVersion."""
 
 
 @record(frozen=False)
@@ -96,6 +109,8 @@ class Migration:
         self._client = client
         self.crd = crd
         self._version = write_version(crd) or storage_version(crd)
+        readable = [version for version in served_versions(crd) if version in stored_versions(crd)]
+        self._checked_versions = list(dict.fromkeys([*readable, self._version]))
         self._converter = EntryConverter(client, crd, self._version, kept=(self._version, storage_version(crd)))
 
     @cached_property
@@ -109,7 +124,7 @@ class Migration:
         """
         first: dict[Problem, Problem] = {}
         affected: dict[Problem, dict[str, None]] = {}
-        with _in_parallel(self._check_object, objects) as results:
+        with _in_parallel(self._check_object, objects, self._listed(objects, self._checked_versions)) as results:
             for reference, problems in results:
                 for problem in problems:
                     example = first.setdefault(problem._replace(detail=""), problem)
@@ -131,7 +146,7 @@ class Migration:
             not_found = self._write_all(objects, result, advance, force=force)
             tried.update(reference.uid for reference in objects)
             try:
-                remaining = scan(self._client, self.crd, lambda: None)
+                remaining = scan(self._client, self.crd, lambda: None, is_migrated=True)
             except ApiError as error:
                 result.failures.append(f"cannot list the objects that remain: {error}")
                 break
@@ -149,7 +164,8 @@ class Migration:
     ) -> dict[str, str]:
         """Rewrite objects and add the outcomes to ``result``. Return the message of each 404, by the object's UID."""
         not_found = {}
-        with _in_parallel(lambda reference: self._migrate_object(reference, force=force), objects) as outcomes:
+        migrate = partial(self._migrate_object, force=force)
+        with _in_parallel(migrate, objects, self._listed(objects, [self._version])) as outcomes:
             for reference, outcome in outcomes:
                 if isinstance(outcome, MigrationResult):
                     result.written += outcome.written
@@ -171,56 +187,76 @@ class Migration:
     def _path(self, reference: ObjectReference, version: str) -> str:
         return f"{collection_path(self.crd, version, reference.namespace)}/{reference.name}"
 
-    def _check_object(self, reference: ObjectReference) -> list[Problem]:
-        return [*self._check_values(reference), *map(Problem, self._check_managers(reference))]
+    def _listed(self, objects: Sequence[ObjectReference], versions: Sequence[str]) -> Iterator[_Listed]:
+        """Yield each object in some versions, which takes far fewer requests than a get of each."""
+        for found in zip(*(read_ahead(self._client, self.crd, version, objects) for version in versions), strict=True):
+            yield {version: obj for version, obj in zip(versions, found, strict=True) if obj}
 
-    def _check_values(self, reference: ObjectReference) -> Iterator[Problem]:
-        """Yield the values of an object that saving it would change, as dry runs show them.
+    def _read(self, reference: ObjectReference, version: str, listed: _Listed) -> JsonObject:
+        return listed.get(version) or self._client.call("GET", self._path(reference, version))
+
+    def _check_object(self, reference: ObjectReference, listed: _Listed) -> list[Problem]:
+        try:
+            dry_runs = self._dry_runs(reference, listed)
+        except ApiError as error:
+            if listed and error.code == HTTPStatus.CONFLICT:
+                return self._check_object(reference, {})
+            # After a conflict, another client has already saved the object in the storage version.
+            is_harmless = error.code == HTTPStatus.CONFLICT or self._is_deleted(error)
+            problems = [] if is_harmless else [Problem(f"cannot check which values would be lost: {_explain(error)}")]
+            return [*problems, *map(Problem, self._check_managers(reference, {}))]
+        written = dry_runs[self._version]
+        versions = (version for version in self._checked_versions if version in dry_runs)
+        problems = [problem for version in versions for problem in find_changed_values(dry_runs[version], written)]
+        return [*problems, *map(Problem, self._check_managers(reference, {self._version: written.before}))]
+
+    def _dry_runs(self, reference: ObjectReference, listed: _Listed) -> dict[str, DryRun]:
+        """Return the dry runs that show which values of an object saving it would change. Raises `ApiError`.
 
         The API does not say in which version an object is stored, so there is a dry run in each version that is
-        possible. The server adds the defaults of the stored version on every read. So if the object, read in v1, lacks
-        a default of v1, it is not stored in v1, and that dry run is skipped.
-        """
-        readable = [version for version in served_versions(self.crd) if version in stored_versions(self.crd)]
-        dry_runs = {}
-        try:
-            for version in dict.fromkeys([*readable, self._version]):
-                path = self._path(reference, version)
-                obj = self._client.call("GET", path)
-                schema = self._schemas[version]
-                may_be_stored = with_defaults(obj, schema) == obj
-                if may_be_stored or version == self._version:
-                    dry_runs[version] = write_dry_run(self._client, path, obj, schema)
-        except ApiError as error:
-            # After a conflict, another client has already saved the object in the storage version.
-            if error.code != HTTPStatus.CONFLICT and not self._is_deleted(error):
-                yield Problem(f"cannot check which values would be lost: {_explain(error)}")
-            return
-        for dry_run in dry_runs.values():
-            yield from find_changed_values(dry_run, dry_runs[self._version])
+        possible, with two exceptions:
 
-    def _check_managers(self, reference: ObjectReference) -> Sequence[str]:
+        - The server adds the defaults of the stored version on every read. So if the object, read in v1, lacks a
+          default of v1, it is not stored in v1.
+        - Without a webhook, the dry run in the write version may already show that all values of v1 are kept.
+        """
+
+        def dry_run(version: str, obj: JsonObject) -> DryRun:
+            return write_dry_run(self._client, self._path(reference, version), obj, self._schemas[version])
+
+        objects = {version: self._read(reference, version, listed) for version in self._checked_versions}
+        written = dry_run(self._version, objects.pop(self._version))
+        dry_runs = {self._version: written}
+        for version, obj in objects.items():
+            is_covered = not uses_webhook(self.crd) and shows_all_values(written, obj)
+            if not is_covered and with_defaults(obj, self._schemas[version]) == obj:
+                dry_runs[version] = dry_run(version, obj)
+        return dry_runs
+
+    def _check_managers(self, reference: ObjectReference, listed: _Listed) -> Sequence[str]:
         """Return the reasons why the field managers of an object could lose fields in the migration."""
         if not reference.other_versions:
             return ()
         path = self._path(reference, self._version)
         try:
-            return self._converter.convert(path, self._client.call("GET", path)).problems
+            return self._converter.convert(path, self._read(reference, self._version, listed)).problems
         except ApiError as error:
             return () if self._is_deleted(error) else [f"{UNDETERMINED}: {error}"]
 
-    def _migrate_object(self, reference: ObjectReference, *, force: bool) -> MigrationResult | ApiError:
+    def _migrate_object(
+        self, reference: ObjectReference, listed: _Listed, *, force: bool
+    ) -> MigrationResult | ApiError:
         """Rewrite one object, and try again after a conflict. Return the last error if that does not succeed."""
-        for _ in range(_ATTEMPTS):
+        for attempt in range(_ATTEMPTS + bool(listed)):
             try:
-                return self._rewrite(reference, force=force)
+                return self._rewrite(reference, {} if attempt else listed, force=force)
             except ApiError as error:
                 failure = error
                 if error.code != HTTPStatus.CONFLICT:
                     break
         return failure
 
-    def _rewrite(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
+    def _rewrite(self, reference: ObjectReference, listed: _Listed, *, force: bool) -> MigrationResult:
         """Save one object with converted managedFields. Raises `ApiError`.
 
         The patch names the resourceVersion, so it cannot overwrite managedFields that have changed in the meantime.
@@ -228,7 +264,7 @@ class Migration:
         If it has no entry to convert, the patch is empty, so that a busy object causes no conflicts.
         """
         path = self._path(reference, self._version)
-        obj = self._client.call("GET", path)
+        obj = self._read(reference, self._version, listed)
         current = reference_to(self.crd, obj)
         if current.resource_version != reference.resource_version and not current.other_versions:
             return self._save(path, {})
@@ -268,12 +304,12 @@ class Migration:
 
 @contextlib.contextmanager
 def _in_parallel[T](
-    function: Callable[[ObjectReference], T], objects: Sequence[ObjectReference]
+    function: Callable[[ObjectReference, _Listed], T], objects: Sequence[ObjectReference], listed: Iterable[_Listed]
 ) -> Iterator[Iterator[tuple[ObjectReference, T]]]:
     """Provide each object with the result of ``function``. After an error or an interrupt, no further call starts."""
     threads = ThreadPoolExecutor(_THREADS)
     try:
-        yield zip(objects, threads.map(function, objects), strict=True)
+        yield zip(objects, threads.map(function, objects, listed, buffersize=_READ_AHEAD), strict=True)
     finally:
         threads.shutdown(cancel_futures=True)
 
