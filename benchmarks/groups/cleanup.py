@@ -12,7 +12,7 @@ def measure(bench: Bench) -> None:
 
 
 async def _workload(run: Runner) -> None:
-    sizes = run.bench.sizes(500)
+    sizes = run.bench.sizes(300)
     await _add_dependents(run, 1)
     await _collect(run, "Foreground")  # kube-controller-manager needs a moment to start its informers.
     for size in sizes:

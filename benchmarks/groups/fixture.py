@@ -30,7 +30,7 @@ def measure(bench: Bench) -> None:
     name = "pytest on a test without the fixture, beside -p no:crdkit"
     bench.time(name, 0, [*_PYTEST, unrelated], peer=[*_PYTEST, "-p", "no:crdkit", unrelated], times=3)
     random = bench.random()
-    for size in bench.sizes(200):
+    for size in bench.sizes(100):
         bench.time("pytest with N tests", size, [*_PYTEST, _suite(bench, size, _CREATE_AND_WAIT)])
     for size in bench.sizes(50):
         suite = _suite(bench, bench.scaled(40), _CREATE_AND_WAIT)

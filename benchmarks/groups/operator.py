@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.protobuf import envelope
 
 _WATCH: Final = "?watch=1&resourceVersion=0&allowWatchBookmarks=true"
-_OBJECTS_PER_CRD: Final = 20
+_OBJECTS_PER_CRD: Final = 12
 
 
 def measure(bench: Bench) -> None:

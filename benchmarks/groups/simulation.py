@@ -17,10 +17,10 @@ def measure(bench: Bench) -> None:
     """Measure each workload and size in a new cluster, which has already run one pod."""
     for workload, large in (
         (_deployment, 1000),
-        (_service, 300),
-        (_stateful_set, 300),
-        (_jobs, 300),
-        (_daemon_set, 200),
+        (_service, 150),
+        (_stateful_set, 200),
+        (_jobs, 150),
+        (_daemon_set, 100),
     ):
         for size in bench.sizes(large):
             alone(bench, partial(_after_first_pod, partial(workload, size)), "--simulate")
