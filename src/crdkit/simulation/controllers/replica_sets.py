@@ -73,6 +73,11 @@ class ReplicaSetController(PodOwner):
     kind, component = REPLICA_SET, "replicaset-controller"
 
     @override
+    def changing_pods(self, obj: JsonObject) -> int:
+        # A Deployment reacts to each status with a new size, so any of the pods may be replaced next.
+        return len(self.pods_of(obj))
+
+    @override
     async def sync_object(self, obj: JsonObject) -> None:
         pods = await self.claim_pods(obj)
         active = pods.count(lambda pod: pod.is_active)
