@@ -101,7 +101,8 @@ def within_limits(subject: str) -> Iterator[None]:
 class ProgressBar(Progress):
     """A line of progress that appears after a delay, if standard error is a terminal.
 
-    Otherwise, and only with ``in_log``, a line is printed from time to time.
+    Otherwise, and only with ``in_log``, a line is printed from time to time. click's bar has neither the delay
+    nor those lines, and importing tqdm adds 37 ms to the start of every command that may show progress.
     """
 
     def __init__(self, *, in_log: bool = False) -> None:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple, override
 
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.shortening import listed
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at
@@ -24,7 +25,6 @@ from crdkit.checkers.validate.applier import Applier
 from crdkit.console.crd_removal import custom_resources, needs_replacement, remove_crd
 from crdkit.testing.installation.installer import Installer
 from crdkit.testing.installation.order import is_crd
-from crdkit.testing.traces.facts import listed
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation

@@ -15,6 +15,7 @@ from crdkit.apimachinery.gocompat import duration, json, yaml
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Wildcard, get, parse
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -24,7 +25,6 @@ from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.parse import documents, hooks
 from crdkit.checkers.manifests.parse.documents import Document
 from crdkit.checkers.manifests.parse.identity import defined_kind, group_kind, needs_operator, object_key
-from crdkit.checkers.report.formats import abbreviate
 from crdkit.testing import ManifestError, Rejected, Server
 from crdkit.testing.harness import WORKLOADS, by_kind, read_manifests, unmet_reason
 

@@ -133,7 +133,7 @@ class ServerOptions(TypedDict, total=False):
     pod_startup_time: Annotated[
         Duration,
         _cluster(
-            "How long a simulated pod takes to start. A pod with a program of --exec also takes at least this long to "
+            "How long a simulated pod takes to start. A pod that runs a program also takes at least this long to "
             "stop. Tests written for a cluster may rely on these delays.",
             default="500ms",
             where=_OWN,

@@ -5,6 +5,7 @@ import logging
 from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.gocompat.lru import LRUCache
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import EVENT
@@ -26,7 +27,6 @@ MAX_EVENTS_PER_OBJECT: Final = 25
 MAX_EVENTS: Final = 20_000
 """Normal Events are dropped while the server has this many Events, and Warnings while it has twice as many."""
 _MAX_GAPS: Final = 100
-_MAX_NAMES: Final = 3
 _MAX_MESSAGE_LENGTH: Final = 1024
 _MAX_NOTE_LENGTH: Final = 20_000
 
@@ -66,8 +66,7 @@ class Recorder(Controller):
         lines = []
         for message, subjects in self._gaps.items():
             names = list(subjects)
-            others = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
-            line = f"{', '.join(names[:_MAX_NAMES])}{others}: {message}"
+            line = f"{abbreviate(names)}: {message}"
             lines.append(MissingRule(line) if isinstance(message, MissingRule) else line)
         return lines
 

@@ -180,10 +180,6 @@ def test_markdown_fits_in_a_comment_and_leaves_out_errors_last() -> None:
     assert text.endswith(f"too long to show {200 - text.count('- **warning** ')} more; `-o text` lists them.")
 
 
-def test_long_lists_are_abbreviated() -> None:
-    assert [formats.abbreviate(list(it)) for it in ("abc", "abcd")] == ["a, b, c", "a, b, c and 1 more"]
-
-
 @pytest.mark.parametrize(("file", "uri"), [("https://a:1/b?c", "a%3A1/b%3Fc"), ("/a b", "file:///a%20b")])
 def test_sarif_describes_the_rule_and_locates_the_file(file: str, uri: str) -> None:
     finding = Finding(Subject(file, 0, "Pod a"), 1, Severity.NOTE, "", "odd", "a", "because", "do that")

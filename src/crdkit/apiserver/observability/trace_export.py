@@ -8,10 +8,11 @@ from typing import Final
 from msgspec.structs import replace
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.shortening import shortened
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apimachinery.scheme.kinds import SECRET
-from crdkit.apiserver.observability.trace_format import LineBuilder, shortened
+from crdkit.apiserver.observability.trace_format import LineBuilder
 from crdkit.apiserver.trace.entries import AnyEntry, RequestEntry
 from crdkit.apiserver.trace.lines import Request, Start
 from crdkit.apiserver.trace.secrets import Redactor, SecretValues

@@ -133,8 +133,3 @@ def _add_messages(line: lines.Request, request: RequestEntry) -> None:
     failures = request.effects.webhook_failures
     line.failed_webhooks = tuple(failure.message for failure in failures if not failure.is_ignored)
     line.ignored_webhooks = tuple(failure.message for failure in failures if failure.is_ignored)
-
-
-def shortened(text: str, length: int) -> str:
-    """Return about ``length`` characters of a text, from both ends. An error may quote a whole object first."""
-    return text if len(text) <= length else f"{text[: length // 2]} ... {text[-length // 2 :]}"

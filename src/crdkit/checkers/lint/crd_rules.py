@@ -7,12 +7,12 @@ from typing import Final
 from crdkit.apiextensions.crd.model import CRD, CRDVersion
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.checkers.lint.rules import Rules, Violation
 from crdkit.checkers.report.findings import Severity, field_label
-from crdkit.checkers.report.formats import abbreviate
 
 _SET_ON_STORAGE: Final = ("creationTimestamp", "generation", "managedFields", "resourceVersion", "uid")
 """The metadata that every stored CRD has, but the response to an offline write may lack."""

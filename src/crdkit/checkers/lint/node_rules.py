@@ -8,9 +8,9 @@ from typing import Final
 from crdkit.apiextensions.schema.list_types import is_set_of_objects
 from crdkit.apimachinery.gocompat.regexp import split_alternatives
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.checkers.lint.rules import Rules, Violation, effective, is_property, label, may_be_absent, schema_path
 from crdkit.checkers.report.findings import Severity, field_label
-from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.samples.nodes import Node
 
 _START_ANCHORS: Final = ("^", r"\A", "(?i)^", "(?s)^")

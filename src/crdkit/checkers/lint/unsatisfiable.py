@@ -17,10 +17,10 @@ from crdkit.apiextensions.schema import structural
 from crdkit.apiextensions.schema.validation.go_numbers import INT64
 from crdkit.apiextensions.schema.validation.validator import Validator
 from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.lint.rules import Rules, Violation, label, root, schema_path
-from crdkit.checkers.report.formats import abbreviate
 
 _SIZES: Final = ("minLength", "maxLength", "minItems", "maxItems", "minProperties", "maxProperties")
 _LIMITS: Final = ("minimum", "maximum", "multipleOf", *_SIZES, "enum")

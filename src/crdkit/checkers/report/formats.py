@@ -144,12 +144,6 @@ def counted(number: int, noun: str) -> str:
     return f"{number} {noun[:-1]}ies" if noun.endswith("ry") else f"{number} {noun}s"
 
 
-def abbreviate(items: list[str], limit: int = 3) -> str:
-    """Join the first ``limit`` items and count the rest: ``a, b, c and 2 more``."""
-    shown = ", ".join(items[:limit])
-    return f"{shown} and {len(items) - limit} more" if len(items) > limit else shown
-
-
 def _format_finding(finding: Finding) -> str:
     """Format a finding as ``file:line: severity: object: message``, followed by its lint rule's advice."""
     name = f"{finding.subject.name}: " if finding.subject.name else ""

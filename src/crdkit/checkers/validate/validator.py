@@ -3,12 +3,12 @@
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.checkers import limits
 from crdkit.checkers.dry_run.cluster import start_cluster
 from crdkit.checkers.manifests.parse.documents import Input
 from crdkit.checkers.manifests.render import parallel
 from crdkit.checkers.report.findings import Finding, Report
-from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate import batches, overlays

@@ -6,6 +6,7 @@ from typing import Any
 
 import click
 
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.checkers.diff.changes import CRDChange, Verdict
 from crdkit.checkers.diff.objects import check_objects
 from crdkit.checkers.diff.report import findings
@@ -22,7 +23,7 @@ from crdkit.checkers.diff.revisions import (
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
-from crdkit.checkers.report.formats import Output, abbreviate
+from crdkit.checkers.report.formats import Output
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.cli import inputs, options, reporting
 

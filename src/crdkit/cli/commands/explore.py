@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from crdkit.apimachinery.meta.paths import MalformedPath
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.baseline import check_replaceable
 from crdkit.checkers.report.findings import FailOn, Severity
@@ -218,7 +219,7 @@ def _print(report: ExplorationReport, output: str, fail_on: FailOn) -> None:
             reporting.warn(f"crdkit: warning: nothing was ignored by {entry!r}")
     reporting.write(text.summary(report), err=True)
     if names := list(dict.fromkeys(error.subject.name for error in report.unchecked_errors)):
-        reporting.warn(f"crdkit: not checked: {formats.abbreviate(names)}")
+        reporting.warn(f"crdkit: not checked: {abbreviate(names)}")
 
 
 def _exit_if_incomplete(report: ExplorationReport, trace_line: str) -> None:

@@ -8,8 +8,8 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import format_path
+from crdkit.apimachinery.meta.shortening import shortened
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.differences import differences
 from crdkit.apiserver.trace.entries import Category
 from crdkit.apiserver.trace.lines import ChangeLine, Line, Log, Note, Request, Wait

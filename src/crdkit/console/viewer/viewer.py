@@ -5,10 +5,10 @@ from functools import cached_property, partial
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.shortening import listed, shortened
 from crdkit.apimachinery.meta.status import bad_request, unauthorized
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
-from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.registry.request import Query
 from crdkit.apiserver.trace.lines import ChangeLine, Request, Wait
 from crdkit.console import changes
@@ -19,7 +19,7 @@ from crdkit.console.viewer.objects import ObjectIndex, TracedObject
 from crdkit.console.viewer.rows import MAX_TEXT_LENGTH, Row, RowFormatter, collapsed, is_rejected, start_of
 from crdkit.console.viewer.timeline import Filters, Timeline, activity, filters_for
 from crdkit.testing.traces import waits
-from crdkit.testing.traces.facts import Fact, listed, program_of
+from crdkit.testing.traces.facts import Fact, program_of
 from crdkit.testing.traces.index import WRITE_VERBS, Index, changes_nothing
 from crdkit.testing.traces.reading import Section
 from crdkit.testing.traces.summary import Summary, summarize

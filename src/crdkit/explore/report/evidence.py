@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.shortening import cut
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.explore.transcripts.cutting import cut
 from crdkit.explore.transcripts.keys import describe, is_custom, key_of
 from crdkit.explore.transcripts.output import describe_line, logged_errors
 from crdkit.explore.transcripts.transcript import StepTranscript, Transcript

@@ -8,11 +8,11 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.trace.secrets import redactor_for_process
 from crdkit.checkers.report.baseline import Baseline
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
-from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.explore.report import baseline, evidence, groups, sections
 from crdkit.explore.report.groups import Occurrence

@@ -7,17 +7,16 @@ from itertools import groupby
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
-from crdkit.apiserver.observability.trace_format import shortened
+from crdkit.apimachinery.meta.shortening import abbreviate, cut, shortened
 from crdkit.checkers.manifests.parse.identity import ObjectKey
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
-from crdkit.checkers.report.formats import abbreviate, counted
+from crdkit.checkers.report.formats import counted
 from crdkit.explore.report import evidence, groups, sections
 from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGroup
 from crdkit.explore.report.titles import input_of, title_of
 from crdkit.explore.transcripts import CHECKS
-from crdkit.explore.transcripts.cutting import cut
 from crdkit.explore.transcripts.fields import TIME, sorted_fields, without_times
 from crdkit.explore.transcripts.keys import JOB, describe, is_custom, key_of
 from crdkit.explore.transcripts.output import describe_line, logged_errors

@@ -1,9 +1,10 @@
 """Words the title of a finding: what crdkit has done, and what has followed. A title says nothing about intent."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
+from crdkit.apimachinery.meta.shortening import as_phrase
 from crdkit.explore.report.groups import is_of_failed_guess, is_unapplied_edit
 from crdkit.explore.transcripts import histories, keys
 from crdkit.explore.transcripts.transcript import Phase
@@ -30,7 +31,6 @@ _OCCASIONS: Final[dict[type, str]] = {
     histories.Neighbor: "With a second custom resource",
     histories.Upgrade: "After an upgrade",
 }
-_LISTED: Final = 3
 """The most fields or objects that a title names, so that it stays short. `_listed` counts the rest."""
 
 
@@ -42,17 +42,17 @@ def title_of(observations: Sequence[Observation], results: Sequence[Result]) -> 
     """
     first = observations[0]
     if is_of_failed_guess(first):
-        fields = _listed(map(input_of, observations), "or")
+        fields = as_phrase(map(input_of, observations), "or")
         return f"With a guessed value for {fields}, even a fresh install logs an error or creates nothing"
     if all(map(is_unapplied_edit, observations)) and len(set(map(input_of, observations))) > 1:
-        occasion = _occasion(first, results).format(inputs=_listed(map(input_of, observations), "or"))
+        occasion = _occasion(first, results).format(inputs=as_phrase(map(input_of, observations), "or"))
         return f"{occasion}, the operator changes none of its objects"
     # Only the observations that the same sentence describes add their fields and objects to the title.
     alike = [other for other in observations if _sentence(other, results) == _sentence(first, results)]
     return _sentence(first, results).format(
-        inputs=_listed(map(input_of, alike), "or"),
-        subjects=_listed((other.difference.subject for other in alike), "and"),
-        fields=_listed((format_path(other.difference.path) for other in alike), "and"),
+        inputs=as_phrase(map(input_of, alike), "or"),
+        subjects=as_phrase((other.difference.subject for other in alike), "and"),
+        fields=as_phrase((format_path(other.difference.path) for other in alike), "and"),
     )
 
 
@@ -110,11 +110,3 @@ def _outcome(observation: Observation) -> str:
     if difference.error is Error.DELETED_DATA:
         return "{subject} is deleted with its data"
     return difference.rule.outcome
-
-
-def _listed(items: Iterable[str], conjunction: str) -> str:
-    """Join items, without duplicates, as in ``a, b or c``. A longer list ends as in ``a, b or 3 more``."""
-    shown = list(dict.fromkeys(items))
-    if len(shown) > _LISTED:
-        shown[_LISTED - 1 :] = [f"{len(shown) - _LISTED + 1} more"]
-    return f" {conjunction} ".join(filter(None, (", ".join(shown[:-1]), *shown[-1:])))

@@ -11,13 +11,13 @@ from functools import cache
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.shortening import cut
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.run import ADMIN
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS, target_of
 from crdkit.apiserver.trace.entries import RequestEntry
 from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, group_kind
 from crdkit.explore.transcripts import keys
-from crdkit.explore.transcripts.cutting import cut
 from crdkit.explore.transcripts.fields import IDENTIFIER, changed_paths, flatten, without_bookkeeping, without_times
 from crdkit.explore.transcripts.ignore import Ignore
 from crdkit.explore.transcripts.keys import key_of

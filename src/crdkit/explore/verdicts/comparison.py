@@ -11,8 +11,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
 from crdkit.apimachinery.meta.paths import format_path
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.checkers.manifests.parse.identity import ObjectKey
-from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.transcripts import keys
 from crdkit.explore.transcripts.histories import Deletion, Edit, Obstruction, PassingChange, RenamedSamples
 from crdkit.explore.transcripts.requests import REPEATS

@@ -359,9 +359,9 @@ EXEMPTIONS: Final = (
     Exemption(
         "random-value",
         _any(_is_timestamp, _is_random, _is_allocated_port),
-        "You have set neither value, and they differ only in a recent time, in a Service's node port, or in parts that "
-        "also vary between runs with the same input. Copies of one value must still agree, and a field that every "
-        "such run has must not be absent.",
+        "A field differs only in a recent time, in a Service's node port, or in a part that also varies between the "
+        "reference runs, and neither value comes from your manifests. If several objects have a copy of one random "
+        "value, the copies must still agree. A field that all reference runs have must not be absent.",
         "Times, ports, passwords and hashes of them are different in each run.",
     ),
     Exemption(
@@ -373,13 +373,13 @@ EXEMPTIONS: Final = (
     Exemption(
         "condition-log",
         _is_condition_log,
-        "The conditions of a status list one type more than once.",
-        "They are then a log of each state that the operator has happened to see.",
+        "The `conditions` of a status have several entries of the same type.",
+        "The operator then uses them as a log of the states that it has seen, which depend on timing.",
     ),
     Exemption(
         "also-in-reference",
         _is_also_in_reference,
-        "A run without any fault or edit differs in the same place, or has the same finding.",
+        "A reference run, which has no fault or edit, differs in the same field or has the same finding.",
         "The operator does that by itself, for example on a timer. A finding is reported once, for the reference.",
     ),
     Exemption(
@@ -410,20 +410,23 @@ EXEMPTIONS: Final = (
     Exemption(
         "kept-claim",
         _any(_is_kept_claim, _is_claim_that_cannot_shrink),
-        "The claim of a StatefulSet's pod is left, or a claim keeps a size that is larger than in a fresh install.",
+        "The PersistentVolumeClaim of a StatefulSet's pod remains after that pod has gone, or a claim keeps a larger "
+        "size than it has in a fresh install.",
         "Kubernetes keeps those claims, and never shrinks a volume.",
     ),
     Exemption(
         "skipped-work",
         _is_skipped_work,
-        "The samples were created and deleted while the operator was down, and one of their leftovers is missing.",
+        "The samples were created and deleted while the operator was down. The reference has an object that the "
+        "operator left behind for them, and this run lacks it.",
         "The operator never saw the state that needed the object.",
     ),
     Exemption(
         "installed-manifest",
         _is_installed_manifest,
-        "After an upgrade, an object from the manifests differs, and the operator has not written it.",
-        "It can keep old defaults, and the operator's own pods have to restart.",
+        "After an upgrade, an object from the operator's own manifests differs from a fresh install, and the operator "
+        "has not written it.",
+        "Such an object can keep the defaults of the previous release, and the operator's own pods have to restart.",
     ),
 )
 NAMES: Final = tuple(exemption.name for exemption in EXEMPTIONS)

@@ -6,11 +6,12 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.selectors import label_selectors
 from crdkit.apimachinery.meta.selectors.label_selectors import SelectorError
+from crdkit.apimachinery.meta.shortening import listed
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.trace.lines import ChangeLine, Line, ObjectId, Request
-from crdkit.testing.traces.facts import clock, listed, program_of
+from crdkit.testing.traces.facts import clock, program_of
 from crdkit.testing.traces.index import Index
 
 _MAX_CANDIDATES: Final = 500

@@ -10,6 +10,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apimachinery.meta.shortening import listed
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.apiserver.trace.lines import ChangeLine, Delivery, Line, ObjectId, Request, Wait
@@ -22,7 +23,6 @@ from crdkit.testing.traces.facts import (
     Name,
     action_of,
     clock,
-    listed,
     object_name,
     program_of,
     times,

@@ -11,7 +11,6 @@ from crdkit.apiserver.trace.lines import MAX_SECONDS, Line, Request
 SERVICE_ACCOUNT: Final = "system:serviceaccount:"
 TEXT_LENGTH: Final = 200 - len("    12:00:00.000 ")
 """How many characters of a summary line may list fields: two terminal lines, without the indentation and the time."""
-_MAX_NAMES: Final = 3
 _VALUE: Final = re.compile(r"(?<!\w)'[^']*+'|(?<![\w.:+-])(?:\d|[a-z]*+-[a-z-]*+\d|[a-f0]{7})[\w.:+-]*+")
 """Matches a text in single quotes, a number, a time, a hash, and a name such as ``web-x0``, but no field's path."""
 _DIGITS_TO_ZERO: Final = str.maketrans("123456789", "0" * 9)
@@ -78,13 +77,6 @@ def clock(seconds: float) -> str:
     """Return a Unix time as the local time of day, as test frameworks and operators log it: ``14:05:09.250``."""
     whole, milliseconds = divmod(round(min(max(seconds, 0), MAX_SECONDS) * 1000), 1000)
     return f"{time.strftime('%H:%M:%S', time.localtime(whole))}.{milliseconds:03}"
-
-
-def listed(names: Iterable[str]) -> str:
-    """Return the first of some distinct names and the number of the others, as in ``a, b, c and 2 more``."""
-    distinct = list(dict.fromkeys(names))
-    text = ", ".join(distinct[:_MAX_NAMES])
-    return f"{text} and {len(distinct) - _MAX_NAMES} more" if len(distinct) > _MAX_NAMES else text
 
 
 def times(lines: Iterable[Line]) -> str:

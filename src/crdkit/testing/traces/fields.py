@@ -1,14 +1,14 @@
 """Puts the fields that a write has changed into few words, as in ``spec.replicas: 1 -> 3``."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from itertools import islice
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, Key
+from crdkit.apimachinery.meta.shortening import shortened, with_total
 from crdkit.apimachinery.meta.types import ABSENT, Json
-from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.differences import Difference, differences
 from crdkit.apiserver.trace.lines import ChangeLine, Request
 
@@ -65,11 +65,11 @@ def describe_fields(fields: Iterable[Field], length: int) -> str:
         # The first value can be the error message in a condition, so it may take more of the line.
         limit = _MAX_VALUE_LENGTH if texts else max(_MAX_VALUE_LENGTH, length - len(path) - _MAX_VALUE_LENGTH)
         text = _describe_field(path, field.old, field.new, limit)
-        if texts and len(_joined([*texts, text], len(ordered))) > length:
+        if texts and len(with_total([*texts, text], len(ordered))) > length:
             break
         texts.append(text)
         previous_parent = parent
-    return _joined(texts, len(ordered))
+    return with_total(texts, len(ordered))
 
 
 def _place(field: Field) -> tuple[bool, bool, bool]:
@@ -81,11 +81,6 @@ def _place(field: Field) -> tuple[bool, bool, bool]:
 def describe_paths(changed: Iterable[str], length: int) -> str:
     """Return as many paths as fit into ``length`` characters, and the number of the others."""
     return describe_fields((Field(path, ABSENT, ABSENT) for path in changed), length)
-
-
-def _joined(texts: Sequence[str], total: int) -> str:
-    text = ", ".join(texts)
-    return f"{text} and {total - len(texts)} more" if total > len(texts) else text
 
 
 def _describe_field(path: str, old: Json, new: Json, limit: int) -> str:

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from msgspec.structs import replace
 
 from crdkit.apimachinery.meta.offload import run_in_thread
+from crdkit.apimachinery.meta.shortening import shortened
 from crdkit.apiserver.observability.trace_export import Exporter
 from crdkit.apiserver.observability.trace_file import end_line
-from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings

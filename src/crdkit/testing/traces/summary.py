@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.garbage import paused_garbage_collection
 from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apimachinery.meta.shortening import listed
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.trace.entries import Category
 from crdkit.apiserver.trace.lines import Note, ObjectId, Request, Wait
@@ -23,7 +24,6 @@ from crdkit.testing.traces.facts import (
     Name,
     clock,
     endpoint_of,
-    listed,
     program_of,
 )
 from crdkit.testing.traces.index import Index

@@ -8,6 +8,7 @@ from operator import or_
 from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apimachinery.meta.shortening import listed
 from crdkit.apiserver.trace.lines import ChangeLine, Request
 from crdkit.testing.traces import fields
 from crdkit.testing.traces.facts import (
@@ -15,7 +16,6 @@ from crdkit.testing.traces.facts import (
     Finding,
     action_of,
     describe_requests,
-    listed,
     program_of,
     subjects,
     without_values,

@@ -109,7 +109,7 @@ class CRDResource(BuiltinResource):
         defaulting.set_defaults(crd)
         written = _Written(data, crd, slice(len(head), len(head) + len(spec)))
         self._recent.put(self.info.key("", crd["metadata"]["name"]), written, len(data))
-        return metadata._replace(data=data)
+        return metadata._replace(data=data, source=None)
 
     @override
     def reads_back_unchanged(self, ctx: WriteContext, obj: JsonObject, encoded: Encoded) -> bool:

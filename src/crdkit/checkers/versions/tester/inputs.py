@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.conversion.function import ConversionFunction
@@ -25,7 +26,6 @@ from crdkit.checkers.manifests.parse.documents import Document, Input, NoInput, 
 from crdkit.checkers.manifests.parse.identity import display_name, group_kind, is_crd
 from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
-from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.versions.convert import converter_for, load_crd

@@ -14,6 +14,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.offload import run_sync
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter
@@ -22,7 +23,6 @@ from crdkit.checkers import limits
 from crdkit.checkers.dry_run.crd import CRD, InternalCRD, NeedsWebhook
 from crdkit.checkers.limits import TIME_LIMIT_SECONDS
 from crdkit.checkers.report.findings import Severity, field_text
-from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.convert.conversions import TimedConverter, Unreachable
@@ -58,7 +58,7 @@ def check_conversion(
 ) -> ConversionReport:
     """Test that a conversion function fails for no valid object and loses nothing, as ``crdkit versions test`` does.
 
-    This function and its results are experimental: they rest on heuristics, and any minor release can change them.
+    This function and its results are experimental: they rest on heuristics, and any release can change them.
 
     ``using(obj, api_version)`` stands in for the CRD's webhook. It gets a custom resource and an API version such as
     ``"example.com/v2"``, and returns the converted custom resource. ``objects`` are custom resources to test besides

@@ -7,8 +7,8 @@ from ruamel.yaml.comments import CommentedMap
 
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.checkers.report.findings import field_label
-from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.versions.upgrade.trees import fields
 
 PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
