@@ -28,7 +28,7 @@ async def _workload(size: int, run: Runner) -> None:
         Call("PATCH", f"{CRDS}/{crd['metadata']['name']}?fieldManager=gitops&force=true", crd, APPLY)
         for crd in crds[::10]
     ]
-    await run.measure("apply N large CRDs without a change", len(applies), applies)
+    await run.measure("apply the large tenth of N CRDs, without a change", size, applies)
     paths = [f"{CRDS}/{crd['metadata']['name']}" for crd in crds]
     await _delete(run, paths[:1])
     await run.measure("OpenAPI v2 with N CRDs, after one is deleted", size, [_OPENAPI_V2])
