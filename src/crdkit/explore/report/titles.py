@@ -31,7 +31,6 @@ _OCCASIONS: Final[dict[type, str]] = {
     histories.Neighbor: "With a second custom resource",
     histories.Upgrade: "After an upgrade",
 }
-"""The most fields or objects that a title names, so that it stays short. `_listed` counts the rest."""
 
 
 def title_of(observations: Sequence[Observation], results: Sequence[Result]) -> str:

@@ -1,4 +1,4 @@
-"""The rules that must hold after every step of every run.
+"""The rules that must hold after every step of every run, except for the operator's start.
 
 A comparison with the reference cannot find what the reference gets wrong too, so these rules need no second run:
 

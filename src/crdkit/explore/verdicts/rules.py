@@ -1,6 +1,8 @@
 """The table of rules: each sort of difference, with its title and all else that verdicts and reports do with it.
 
 To add a rule, give it a row here, and yield a `Difference` with it from `invariants`, `activity` or a comparison.
+Decide first whether it is `Trait.IRREVERSIBLE`. Describe it in ``docs/reference/explore.md``, and test it on built
+transcripts in ``tests/explore/verdicts``.
 """
 
 import enum
@@ -23,7 +25,10 @@ class Trait(enum.Flag):
     """The properties that several rules share."""
 
     IRREVERSIBLE = enum.auto()
-    """It is about something that has happened, so that no waiting can undo it."""
+    """It is about something that has happened, so that no waiting can undo it.
+
+    A difference without this trait becomes a finding only if it lasts for the recovery timeout.
+    """
     FAILURE = enum.auto()
     """Something has failed, which explains the differences of objects beside it. Reports name it first."""
     DESTRUCTIVE = enum.auto()
@@ -35,7 +40,7 @@ class Trait(enum.Flag):
     FROM_LOG = enum.auto()
     """It is found in the operator's output. It has no object, so reports group it by its signature."""
     OF_ONE_RUN = enum.auto()
-    """It needs no comparison, so a reference can have it as a finding of its own."""
+    """A baseline that accepts it for the references also accepts it in every other history."""
     ONE_REMEDY = enum.auto()
     """One fix, such as setting owners, usually covers all objects, so reports have one finding for the rule."""
     CONVENTION = enum.auto()

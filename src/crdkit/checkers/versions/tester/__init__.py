@@ -15,6 +15,7 @@ annotations, and of which fields are alternatives.
 
 `inputs` reads the manifests for the command, `tester` lists the round trips of each CRD, and `round_trip_test` runs the
 stages for one of them. `grouping` groups the problems that are probably fixed together, and `results` has the report.
+The scalars that `generate` tries, including the unusual ones, come from `crdkit.checkers.samples.distinct_values`.
 
 The modules use these terms:
 
