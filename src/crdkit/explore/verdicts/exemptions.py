@@ -367,7 +367,8 @@ EXEMPTIONS: Final = (
     Exemption(
         "list-order",
         _is_list_order,
-        "A list whose items have no name or type has the same items in another order.",
+        "A list whose items have no name or type has the same items in another order. This does not apply to `args`, "
+        "`command`, `initContainers` or `conditions`.",
         "A list that is made from a map or a set has another order in each run.",
     ),
     Exemption(
