@@ -102,7 +102,8 @@ def test_a_signal_ends_an_endless_template(jobs: int, name: str, tmp_path: Path)
     endless = "{{ $all := until 9999 }}{{ range $all }}{{ range $all }}{{ range $all }}{{ end }}{{ end }}{{ end }}"
     write(chart("a", endless) | chart("b", endless) | {"../temporary/keep": ""})
     code = (
-        "import functools, signal; from crdkit.checkers.manifests import parallel; from crdkit.cli.main import main\n"
+        "import functools, signal; from crdkit.cli.main import main\n"
+        "from crdkit.checkers.manifests.render import parallel\n"
         "signal.signal(signal.SIGINT, signal.default_int_handler); signal.signal(signal.SIGHUP, signal.SIG_DFL)\n"
         "parallel.run_all = functools.partial(parallel.run_all, at_once=True); main()"
     )

@@ -23,7 +23,7 @@ def run(count, jobs, seconds=0, **options):
     assert [number for number, _ in results] == list(range(count)) and counter.done == count
     print("".join(sorted({"here" if pid == os.getpid() else "worker" for _, pid in results})))
 
-run(99, 2, at_once=True), run(3, 1, at_once=True), run(1, 2, at_once=True), run(12, 2, 0.06)
+run(99, 2, at_once=True), run(3, 1, at_once=True), run(1, 2, at_once=True), run(24, 2, 0.06)
 for handler in (signal.default_int_handler, signal.SIG_IGN):
     signal.signal(signal.SIGINT, handler)
     print(parallel.run_all([lambda: signal.getsignal(signal.SIGINT).name] * 2, 2, at_once=True)[0])
