@@ -2,6 +2,7 @@
 
 import inspect
 import sys
+import threading
 from collections.abc import Sequence
 from importlib.machinery import ModuleSpec
 from types import ModuleType
@@ -19,13 +20,24 @@ class _WithoutRewriting:
 
     def __init__(self, hook: object) -> None:
         self._hook = hook
+        self._asking: set[tuple[int, str, int]] = set()
+        """The thread, the module and the finder of each call in progress. A finder may ask all others, and so this."""
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         """Ask the later finders, such as those of coverage tools, for a module of crdkit."""
         if not name.startswith("crdkit."):
             return None
-        finders = [finder for finder in sys.meta_path[sys.meta_path.index(self) + 1 :] if finder is not self._hook]
-        return next(filter(None, (finder.find_spec(name, path, target) for finder in finders)), None)
+        for finder in sys.meta_path[sys.meta_path.index(self) + 1 :]:
+            call = threading.get_ident(), name, id(finder)
+            if finder is self._hook or call in self._asking or not hasattr(finder, "find_spec"):
+                continue
+            self._asking.add(call)
+            try:
+                if spec := finder.find_spec(name, path, target):
+                    return spec
+            finally:
+                self._asking.remove(call)
+        return None
 
 
 _hook: Any = __spec__.loader  # The hook has loaded this module, unless rewriting is off.
