@@ -7,7 +7,7 @@ from benchmarks.results import CPU, Row
 
 
 class Of(Enum):
-    """What a target limits."""
+    """The figure that a target limits."""
 
     RATIO = auto()
     VALUE = auto()

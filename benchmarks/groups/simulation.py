@@ -28,7 +28,7 @@ def measure(bench: Bench) -> None:
 
 async def _after_first_pod(workload: Workload, run: Runner) -> None:
     await _start(run, "deployments", builtin.workload(run.random, "first", replicas=1))
-    await run.client.call(Call("DELETE", f"{APPS}/deployments/first"))  # The Node has room for only 1,000 pods.
+    await run.client.call(Call("DELETE", f"{APPS}/deployments/first"))  # The Node's capacity is 1,000 pods.
     await run.client.until(Call("GET", f"{CORE}/pods"), lambda pods: not pods["items"])
     await workload(run)
 

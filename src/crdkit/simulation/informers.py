@@ -87,7 +87,8 @@ class Informer:
 
     def _with_labels(self, term: tuple[str, ...], namespace: str, labels: Mapping[str, str]) -> list[JsonObject]:
         terms = (term, *(("label", namespace, *label) for label in labels.items()))
-        smallest, *others = sorted((self._indexes.get(each, {}) for each in terms), key=len)
+        indexes = [self._indexes.get(required, {}) for required in terms]
+        smallest, *others = sorted(indexes, key=len)
         return [obj for key, obj in smallest.items() if all(key in other for other in others)]
 
     def selecting(self, obj: JsonObject) -> list[JsonObject]:
@@ -161,9 +162,11 @@ class Informer:
                 self._undisturbed_until[event.key] = monotonic() + _REACTION_SECONDS
         else:
             self._undisturbed_until.pop(event.key, None)
-        for obj, change in ((old, -1), (new, 1)) if self.kind.kind in _SELECTING_KINDS else ():
-            if obj:
-                self._count_selector(obj, change)
+        if self.kind.kind in _SELECTING_KINDS:
+            if old:
+                self._count_selector(old, -1)
+            if new:
+                self._count_selector(new, 1)
         for handler in self.handlers:
             handler(old, new)
 

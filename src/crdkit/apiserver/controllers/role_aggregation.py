@@ -79,7 +79,10 @@ class RoleAggregationController(Controller):
 
     async def _roles_that_take_part(self) -> list[JsonObject]:
         entries = self.cache.list(self.prefix).entries
-        selectors = [each async for entry in time_sliced(entries) for each in _selectors_of(entry.value) or ()]
+        selectors = []
+        async for entry in time_sliced(entries):
+            if of_role := _selectors_of(entry.value):
+                selectors.extend(of_role)
         used = [entry async for entry in time_sliced(entries) if await _takes_part(entry.value, selectors)]
         self._selectors, self._used = selectors, {entry.key for entry in used}
         return [json.decode(entry.value) async for entry in time_sliced(used)]

@@ -86,7 +86,8 @@ def _encode_events(kube: KubeVersion, lines: bytes) -> bytes:
         encoder = envelope.encoder_for(first["apiVersion"], first["kind"], kube)
         objects = map(encoder.enclose, _listed_messages(encoder.codec, documents))
         return b"".join(map(envelope.encode_watch_event, types, objects))
-    frames = b"".join(map(envelope.encode_watch_event, types, [_encode_object(kube, each) for each in documents]))
+    encoded = [_encode_object(kube, document) for document in documents]
+    frames = b"".join(map(envelope.encode_watch_event, types, encoded))
     recent.put(key, frames, len(lines) + len(frames))
     return frames
 

@@ -109,7 +109,7 @@ class JobController(PodOwner):
         if _is_external(obj) or final_condition(obj) or is_deleted(obj):
             return
         pods = await self.claim_pods(obj)
-        room = max(MAX_PODS - len(pods), 0)
+        capacity = max(MAX_PODS - len(pods), 0)
         progress = JobProgress(obj, pods.select(partial(_still_matters, obj)), self.clock.now())
         if obj["spec"]["suspend"] and not progress.outcome and self.registry.kube.has(Feature.MUTABLE_SUSPENDED_JOBS):
             progress.status.pop("startTime", None)
@@ -125,9 +125,9 @@ class JobController(PodOwner):
         elif "backoffLimitPerIndex" in obj["spec"] or self._retry_time(obj) <= self.clock.now():
             for due in map(progress.retry_time, progress.retried):
                 self.wake_at(obj, due if due > self.clock.now() else float("inf"))
-            if not room and next(progress.missing(), None) is not None:
+            if not capacity and next(progress.missing(), None) is not None:
                 self.warn(obj, NOT_SIMULATED, f"the Job has {MAX_PODS:,} pods, and gets no more")
-            indexes = islice(progress.missing(), room)
+            indexes = islice(progress.missing(), capacity)
             await self.create_pods(obj, (build_pod(obj, index, progress.retried.get(index)) for index in indexes))
         else:
             self.wake_at(obj, self._retry_time(obj))

@@ -72,7 +72,7 @@ class HookFailure(NamedTuple):
 
 @record(frozen=False)
 class InstallReport:
-    """What an installer has done."""
+    """The result of an installation."""
 
     stored: list[JsonObject] = field(default_factory=list)
     """The objects as they were stored."""

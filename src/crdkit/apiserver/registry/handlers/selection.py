@@ -28,7 +28,9 @@ class Selection:
             (options.labels.requirements, resource.labels, resource.read_labels),
             (fields, resource.fields, resource.read_fields),
         )
-        self._sources: list[tuple[Sequence[Requirement], ValueCache, _Reader]] = [each for each in sources if each[0]]
+        self._sources: list[tuple[Sequence[Requirement], ValueCache, _Reader]] = [
+            (requirements, cache, read) for requirements, cache, read in sources if requirements
+        ]
         """The requirements on labels and those on other fields, each with the means of getting the values."""
 
     def __bool__(self) -> bool:
@@ -81,7 +83,7 @@ async def _matching(entries: list[Entry], values: list[Values], requirements: Se
     """Return the entries whose ``values`` satisfy all requirements. Each distinct value is tested only once."""
     async for requirement in time_sliced(requirements):
         key = requirement.key
-        column = [each.get(key) for each in values]
+        column = [object_values.get(key) for object_values in values]
         accepted = {value for value in set(column) if requirement.matches({} if value is None else {key: value})}
         is_kept = [value in accepted for value in column]
         entries, values = list(compress(entries, is_kept)), list(compress(values, is_kept))

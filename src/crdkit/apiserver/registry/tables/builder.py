@@ -34,8 +34,9 @@ def column(name: str, description: str, cell: Cell, *, cell_type: str = "string"
 
 def build_table(*columns: TableColumn) -> Table:
     """Return a kind's ``kubectl get`` table, given each column's header and the function that computes its value."""
+    metadata_columns = (NAME_COLUMN, AGE_COLUMN, CREATED_AT_COLUMN)
     return Table(
         [definition for definition, _ in columns],
         lambda obj: [cell(obj) for _, cell in columns],
-        reads_only_metadata=all(each in (NAME_COLUMN, AGE_COLUMN, CREATED_AT_COLUMN) for each in columns),
+        reads_only_metadata=all(column in metadata_columns for column in columns),
     )

@@ -234,10 +234,12 @@ def read_ahead(
     An item is None if the list lacks the object or has failed, as it does if any object cannot be converted. The caller
     then gets that object by itself, and so finds the error that applies to it.
     """
+    if not objects:
+        return
     positions = {reference.uid: position for position, reference in enumerate(objects)}
     done = 0
     try:
-        for obj in client.list(collection_path(crd, version)) if objects else ():
+        for obj in client.list(collection_path(crd, version)):
             require(obj, "metadata.uid", "metadata.resourceVersion")
             if (position := positions.get(obj["metadata"]["uid"], -1)) >= done:
                 yield from repeat(None, position - done)
