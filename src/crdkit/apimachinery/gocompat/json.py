@@ -24,8 +24,8 @@ _DIGITS_TO_ZERO: Final = bytes.maketrans(b"123456789", b"000000000")
 _STRING_OR_NEGATIVE_ZERO: Final = re.compile(rb'"(?>[^"\\]++|\\.)*+"?|-0(?=[,}\]]|\Z)')
 _ESCAPED_COLON: Final = re.compile(rb"\\u003[aA]")
 _HTML_ESCAPES: Final = [(character.encode(), b"\\u%04x" % ord(character)) for character in "<>&\u2028\u2029"]
-_ZERO_FRACTION: Final = re.compile(rb"\.0[,\]}]")
-_EXPONENT: Final = re.compile(rb"e(?<=\de)[-+]?\d{1,3}[,\]}]")
+_WHOLE_OR_EXPONENT: Final = re.compile(rb"0(?:\.0|e[-+]?0{1,3})[,\]}]")
+"""Matches after `_DIGITS_TO_ZERO`. A search for one first character is fast, and this one is rare in text."""
 _NON_GO_FLOAT: Final = re.compile(rb"[:\[,]-?\d++(?:\.0[,\]}]|(?:\.\d++)?e)")
 
 
@@ -151,7 +151,7 @@ def _may_have_floats(data: bytes) -> bool:
 
     False lets the caller skip the much slower step of rewriting such numbers. True may be a false alarm.
     """
-    return bool(_ZERO_FRACTION.search(data) or _EXPONENT.search(data))
+    return bool(_WHOLE_OR_EXPONENT.search(data.translate(_DIGITS_TO_ZERO)))
 
 
 def _with_go_floats(value: Any) -> Any:
