@@ -31,10 +31,12 @@ class Kilns:
         self.crd_path = f"{CRDS}/{self.singular}s.example.com"
         self.is_down = False
         self.revision = ""
+        self.converted: set[tuple[str, str]] = set()
 
     def convert(self, obj: Any, api_version: str) -> Any:
         if self.is_down:
             raise ConnectionError
+        self.converted.add((obj["metadata"]["name"], api_version))
         return obj | {"apiVersion": api_version}
 
     def install(self, conversion: Any) -> None:
@@ -122,6 +124,14 @@ def test_reads_from_the_watch_cache_succeed_while_the_webhook_is_down(kilns: Kil
     assert kilns.request("GET", "v2", "?fieldSelector=metadata.name=none").body["items"] == []
     # Without a resourceVersion, kube-apiserver's cache must first catch up with any other write, which needs a newer etcd.
     assert len(kilns.client.watch(f"{kilns.path('v2')}?watch=true&resourceVersion=0", {}, 2, 30)["events"]) == 2
+
+
+def test_a_write_is_converted_for_the_watch_cache_before_any_read(kilns: Kilns) -> None:
+    body = {"apiVersion": "example.com/v1", "kind": kilns.singular.title(), "metadata": {"name": "c"}}
+    assert kilns.request("POST", "v1", body=body).status == 201
+    wait_until(lambda: ("c", "example.com/v2") in kilns.converted)
+    kilns.is_down = True
+    wait_until(lambda: len(kilns.request("GET", "v2", "?resourceVersion=0").body["items"]) == 3)
 
 
 def test_requests_in_the_stored_version_need_no_webhook(kilns: Kilns) -> None:

@@ -176,10 +176,11 @@ async def test_migration_resumes_after_a_restart():
             item["type"] for item in (await api.request("get", "m", of=MIGRATIONS)).body["status"]["conditions"]
         ] == ["Running"]
     del webhook.held["b"]
+    webhook.reviews.clear()
     async with migrating(cache, webhook) as api:
         assert await outcome(api) == [COMPLETED, SUCCEEDED]
         assert (await crd_migration_status(api))[0] == ["v1"]
-    assert [name for name in webhook.converted if name == "a"] == ["a"], "a migrated object is not converted again"
+    assert "a" not in webhook.converted, "a migrated object is not converted again"
     assert all(entry.value.startswith(b'{"apiVersion":"example.com/v1"') for entry in cache.list(KEY).entries)
     await cache.close()
 

@@ -7,7 +7,7 @@ That cache holds converted objects, so a single unreadable object affects every 
   `MAX_STALL_SECONDS` it ends its watches and must be filled again.
 - It is merely behind while the webhook has not responded. That causes no errors.
 
-crdkit converts objects only on demand, so each list and watch first brings this state up to date.
+The conversions that follow a write only fill the cache, so each list and watch first brings this state up to date.
 """
 
 import asyncio

@@ -88,6 +88,32 @@ async def test_reads_from_the_watch_cache_share_one_conversion(api, webhook):
     assert webhook.converted == ["a", "b"]
 
 
+async def test_writes_reach_the_watch_cache_without_a_read(api, webhook):
+    await create_objects(api, "bad1", "bad2")
+    await eventually(lambda: webhook.converted == ["bad1", "bad2"] and not webhook.in_flight)
+    webhook.change = corrupt
+    assert len((await api.request("list", query=CACHED)).body["items"]) == 2
+
+
+async def test_get_from_etcd_does_not_wait_for_a_call_that_hangs(api, webhook):
+    hanging = webhook.held["a"] = asyncio.Event()
+    await create_objects(api, "a")
+    await eventually(lambda: webhook.in_flight)
+    del webhook.held["a"]
+    assert (await api.request("get", "a")).code == 200
+    hanging.set()
+
+
+async def test_writes_are_not_converted_after_the_webhook_is_removed(api, webhook):
+    await create_objects(api, "a")
+    await eventually(lambda: webhook.converted)
+    patch = {"spec": {"conversion": {"strategy": "None", "webhook": None}}}
+    assert (await api.request("patch", "kilns.example.com", patch, of=CRDS, type=MERGE)).code == 200
+    await create_objects(api, "b")
+    assert len((await api.request("list")).body["items"]) == 2
+    assert webhook.converted == ["a"]
+
+
 async def test_lists_come_from_the_watch_cache(api, webhook):
     await create_objects(api, "a", "b", "c")
     page = (await api.request("list", query="limit=1")).body["metadata"]
@@ -146,9 +172,9 @@ async def test_concurrent_lists_convert_each_object_once(api, webhook):
 
 async def test_new_revision_is_converted_again(api, webhook):
     await create_objects(api, "a")
-    await api.request("get", "a")
+    await api.request("get", "a", query=CACHED)
     await api.request("patch", "a", {"spec": {"hostPort": "z:9"}}, version="v1beta1", type=MERGE)
-    assert (await api.request("get", "a")).body["spec"] == {"host": "z", "port": "9"}
+    assert (await api.request("get", "a", query=CACHED)).body["spec"] == {"host": "z", "port": "9"}
     assert webhook.converted == ["a", "a"]
 
 
@@ -201,7 +227,7 @@ async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
 async def test_cancelled_reader_does_not_cancel_shared_call(api, webhook):
     await create_objects(api, "a")
     webhook.held["a"] = asyncio.Event()
-    leaving, staying = (asyncio.create_task(api.request("get", "a")) for _ in range(2))
+    leaving, staying = (asyncio.create_task(api.request("get", "a", query=CACHED)) for _ in range(2))
     await eventually(lambda: "a" in webhook.converted)
     leaving.cancel()
     webhook.held["a"].set()
@@ -238,7 +264,7 @@ async def test_unconvertible_object_fails_only_requests_that_include_it(api, web
 async def test_list_shares_the_call_of_another_reader(api, webhook):
     await create_objects(api, "a", "b")
     webhook.held = {"a": asyncio.Event(), "b": asyncio.Event()}
-    getting = asyncio.create_task(api.request("get", "a"))
+    getting = asyncio.create_task(api.request("get", "a", query=CACHED))
     await eventually(lambda: "a" in webhook.converted)
     listing = asyncio.create_task(api.request("list"))
     await eventually(lambda: "b" in webhook.converted)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from crdkit.apiextensions.crd.ca_bundle import has_usable_ca_bundle
@@ -18,8 +19,9 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Entry, Event, EventKind
 
 if TYPE_CHECKING:
-    from crdkit.apiextensions.crd.model import CRD
+    from crdkit.apiextensions.crd.model import CRD, CRDVersion
     from crdkit.apiserver.resources.custom.resource import CustomResource
+    from crdkit.apiserver.resources.custom.write_conversions import WriteConversions
 
 PREFIX: Final = CUSTOM_RESOURCE_DEFINITION.prefix
 WATCH_GRACE_SECONDS: Final = 1.0
@@ -53,6 +55,7 @@ class CRDIndex:
         self._converters = converters
         self._by_name: dict[str, CRD] = {}
         self._serving: dict[str, _ServingState] = {}
+        self._write_conversions: dict[str, WriteConversions] = {}
         self._closing: dict[CustomResource, asyncio.TimerHandle] = {}
         self._unsubscribe: Callable[[], None] | None = None
         self.generation = 0
@@ -67,6 +70,8 @@ class CRDIndex:
         """Stop following changes to CRDs, and end all watches on custom resources."""
         if self._unsubscribe is not None:
             self._unsubscribe()
+        for conversions in self._write_conversions.values():
+            conversions.stop()
         for resource in (*self._closing, *self.active_resources()):
             self._close(resource)
 
@@ -96,12 +101,28 @@ class CRDIndex:
             crd_version = state.crd.version(version)
             if crd_version is None or not crd_version.served:
                 return None
-            from crdkit.apiserver.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
-
-            state.resources[version] = CustomResource(crd_version, self.get, state.converter, state.served_since)
+            self._create_resource(state, crd_version)
         if not (crd.fully_named and (crd.established or has_usable_ca_bundle(crd.conversion, crd.kube))):
             raise internal_error("error resolving resource")
         return state.resources[version]
+
+    def _create_resource(self, state: _ServingState, version: CRDVersion) -> None:
+        from crdkit.apiserver.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
+
+        resource = state.resources[version.name] = CustomResource(
+            version, self.get, state.converter, state.served_since
+        )
+        if resource.uses_webhook and state.crd.name not in self._write_conversions:
+            from crdkit.apiserver.resources.custom.write_conversions import WriteConversions  # noqa: PLC0415 (as above)
+
+            resources = partial(self._all_resources, state)
+            self._write_conversions[state.crd.name] = WriteConversions(self._cache, resource.info.prefix, resources)
+
+    def _all_resources(self, state: _ServingState) -> list[CustomResource]:
+        for version in state.crd.served_versions:
+            if version.name not in state.resources:
+                self._create_resource(state, version)
+        return list(state.resources.values())
 
     def active_resources(self) -> list[CustomResource]:
         """Return the `CustomResource` request handlers created so far. A CRD version gets one when it is first used."""
@@ -144,6 +165,8 @@ class CRDIndex:
 
         They stop accepting writes at once, and their watches end after `WATCH_GRACE_SECONDS`.
         """
+        if conversions := self._write_conversions.pop(state.crd.name, None):
+            conversions.stop()
         for resource in state.resources.values():
             resource.retired = True
             if resource.watches:

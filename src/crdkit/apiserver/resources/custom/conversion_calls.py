@@ -16,9 +16,9 @@ MAX_CONCURRENT_CALLS: Final = 32
 class ConversionCalls:
     """Converts stored custom resources to the requested API version by webhook.
 
-    ``serialize`` calls the webhook for one object, and its result is kept in ``cache``. The methods use that result
-    unless they are given ``refresh=True``. Requests that need the same object at the same time share one call, so
-    canceling a request does not cancel the call.
+    ``serialize`` calls the webhook for one object, and its result is kept in ``cache``. Requests that need the
+    same object at the same time share one call, so canceling a request does not cancel the call. With ``refresh=True``,
+    a request makes its own call, like one that kube-apiserver serves from etcd.
     """
 
     def __init__(self, serialize: Callable[[Entry], Awaitable[Encoded]], cache: SerializationCache) -> None:
@@ -27,7 +27,9 @@ class ConversionCalls:
 
     async def convert(self, entry: Entry, *, refresh: bool = False) -> Serialization:
         """Convert one stored object to the served API version and return its JSON. Raises `UnreadableObject`."""
-        if not refresh and (cached := self._cache.get(entry)):
+        if refresh:
+            return self._cache.add(entry, await self._serialize(entry))
+        if cached := self._cache.get(entry):
             return cached
         if (call := self._in_flight.get((entry.key, entry.revision))) is None:
             call = self._in_flight[entry.key, entry.revision] = asyncio.create_task(self._call(entry))

@@ -1,6 +1,7 @@
 """Serves one version of a CRD: its endpoints, and conversion from and to the storage version."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import override
 
 from crdkit.apiextensions.crd.model import CRDVersion
@@ -147,6 +148,12 @@ class CustomResource(Resource):
     @override
     def may_be_unreadable(self, entry: Entry) -> bool:
         return not entry.value.startswith(self._readable_heads)
+
+    async def convert_for_cache(self, entry: Entry) -> None:
+        """Convert an object that has just been written, if reading it in this version needs the webhook."""
+        if self.may_be_unreadable(entry):
+            with suppress(UnreadableObject):  # The next read calls the webhook again, and reports the error.
+                await self._calls.convert(entry)
 
     @override
     async def prefetch(self, entries: Sequence[Entry]) -> Mapping[str, Serialization]:
