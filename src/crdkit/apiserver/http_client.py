@@ -11,7 +11,8 @@ from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, 
 from importlib import import_module
 from typing import Final
 
-_READ_BYTES: Final = 96 * 1024
+_READ_BYTES: Final = 256 * 1024
+"""The most that one TLS read delivers. Taking less would move the rest within the reader's buffer."""
 _EVENTS_PER_TURN: Final = 128
 """How many chunks are parsed before other tasks run. One read can have thousands."""
 _PROTOCOL_NAME: Final = b"HTTP/"

@@ -80,7 +80,7 @@ async def _send_chunks(chunks: Iterable[bytes], send: Send) -> None:
     unyielded = 0
     for chunk in chunks:
         for start in range(0, len(chunk), WRITE_BYTES):
-            part = chunk[start : start + WRITE_BYTES]
+            part = memoryview(chunk)[start : start + WRITE_BYTES]
             await send({"type": "http.response.body", "body": part, "more_body": True})
             unyielded += len(part)
             if unyielded >= WRITE_BYTES:  # `send` never yields to the event loop while the client keeps up
