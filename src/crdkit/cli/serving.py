@@ -20,7 +20,6 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.directories import ADMIN_TOKEN, CERTIFICATES, NoHomeDirectory, default_data_directory
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.trace.entries import AnyEntry, Category, Note
-from crdkit.cli import reporting
 from crdkit.options.declarations import Options
 from crdkit.system import SYSTEM
 
@@ -171,6 +170,8 @@ def _report_if_blocked(report: Callable[[str], object], reported: set[str], entr
     if not isinstance(entry, Note) or entry.category is not Category.BLOCKED:
         return
     if entry.message not in reported and len(reported) < _MAX_REPORTED:
+        from crdkit.cli import reporting  # It loads much of the checkers, which a plain server never needs.
+
         reported.add(entry.message)
         report(reporting.printable(f"warning: {entry.subject}: {entry.message}"))
 
