@@ -55,3 +55,22 @@ def test_a_recreated_workload_adopts_orphans_without_a_pause(
 
     uid = cluster.request("POST", path, workload).body["metadata"]["uid"]
     wait_until(lambda: owner_uids() == [uid])
+
+
+def test_a_client_can_watch_its_deleted_pod_before_a_stateful_set_replaces_it(
+    cluster: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    start(cluster, "StatefulSet/web")
+    monkeypatch.setattr("crdkit.simulation.informers._DELETION_SECONDS", 60)
+    path = "/api/v1/namespaces/default/pods/web-0"
+    deleted = cluster.request("DELETE", path).body
+    for _ in range(20):  # Each request gives the controllers a turn.
+        assert cluster.request("GET", path).body == deleted
+
+
+def test_a_stateful_set_removes_its_own_pod_without_a_pause(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    start(cluster, "StatefulSet/web")
+    monkeypatch.setattr("crdkit.simulation.informers._DELETION_SECONDS", 60)
+    path = "/apis/apps/v1/namespaces/default/statefulsets/web/scale"
+    assert cluster.request("PUT", path, cluster.request("GET", path).body | {"spec": {"replicas": 0}}).code == 200
+    wait_until(lambda: not cluster.list("Pod"))

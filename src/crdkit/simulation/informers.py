@@ -19,10 +19,12 @@ from crdkit.simulation.objects import (
     POD,
     REPLICATION_CONTROLLER,
     SERVICE,
+    STATEFUL_SET,
     VOLUME,
     WORKLOADS,
     claims_of,
     controller_of,
+    is_deleted,
     namespace_of,
     uid_of,
 )
@@ -31,7 +33,13 @@ type Handler = Callable[[JsonObject | None, JsonObject | None], None]
 """Receives an object before and after a change, or None where it did not exist."""
 _REACTION_SECONDS: Final = 0.02
 """How long controllers leave an object alone after a client has written its spec, as real ones do by being slower."""
+_DELETION_SECONDS: Final = 0.12
+"""How long a pod that a client has deleted stays, if another with its name may follow.
+
+``kubectl delete`` gets the pod, and then watches its name. It would wait forever for a pod that came in between.
+"""
 _WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in WORKLOADS)
+_KINDS_WITH_RANDOM_NAMES: Final = _WORKLOAD_KINDS - {STATEFUL_SET.kind}
 _SELECTING_KINDS: Final = _WORKLOAD_KINDS | {SERVICE.kind, BUDGET.kind}
 
 
@@ -43,6 +51,8 @@ class Informer:
         self.size = 0
         """The number of bytes that the objects take in storage."""
         self.handlers: list[Handler] = []
+        self.own_deletions: set[str] = set()
+        """The storage keys of the objects that the simulation itself is deleting."""
         self._objects: dict[str, JsonObject] = {}
         self._undisturbed_until: dict[str, float] = {}
         self._indexes: dict[Hashable, dict[str, JsonObject]] = {}
@@ -144,6 +154,15 @@ class Informer:
         if not counts:
             del self._selector_keys[namespace]
 
+    def _seconds_to_react(self, key: str, old: JsonObject | None, new: JsonObject) -> float:
+        """Return how long controllers leave an object alone after a change."""
+        controller_kind = controller_of(new).get("kind")
+        is_pod_deletion = self.kind is POD and old is not None and is_deleted(new) and not is_deleted(old)
+        if is_pod_deletion and key not in self.own_deletions and controller_kind not in _KINDS_WITH_RANDOM_NAMES:
+            return _DELETION_SECONDS
+        is_new_spec = not old or old["metadata"].get("generation") != new["metadata"].get("generation")
+        return _REACTION_SECONDS if is_new_spec and controller_kind not in _WORKLOAD_KINDS else 0
+
     def _on_event(self, event: Event) -> None:
         old, new = self._objects.pop(event.key, None), None
         self.size += len(event.value) - (len(event.previous.value) if event.previous else 0)
@@ -157,9 +176,8 @@ class Informer:
             new["metadata"]["resourceVersion"] = str(event.revision)
             for term in self._terms(new):
                 self._indexes.setdefault(term, {})[event.key] = new
-            is_new_spec = not old or old["metadata"].get("generation") != new["metadata"].get("generation")
-            if is_new_spec and controller_of(new).get("kind") not in _WORKLOAD_KINDS:
-                self._undisturbed_until[event.key] = monotonic() + _REACTION_SECONDS
+            if seconds := self._seconds_to_react(event.key, old, new):
+                self._undisturbed_until[event.key] = monotonic() + seconds
         else:
             self._undisturbed_until.pop(event.key, None)
         if self.kind.kind in _SELECTING_KINDS:

@@ -221,13 +221,17 @@ class Reconciler(Controller):
 
     async def delete(self, kind: BuiltinKind, obj: JsonObject, **options: Json) -> None:
         """Delete an object, unless it is already gone. ``options`` are fields of the DeleteOptions."""
-        key = self.informers[kind].key(namespace_of(obj), name_of(obj))
+        informer = self.informers[kind]
+        key = informer.key(namespace_of(obj), name_of(obj))
         options = {"preconditions": {"uid": uid_of(obj)}, "propagationPolicy": "Background"} | options
+        informer.own_deletions.add(key)
         try:
             await self.client.delete(self.registry.resource_of(kind), key, options, self.user(obj))
         except StatusError as error:
             if not is_concurrent_change(error):
                 raise RequestFailed("FailedDelete", error.status) from error
+        finally:
+            informer.own_deletions.discard(key)
 
     async def create_pods(self, owner: JsonObject, pods: Iterable[JsonObject]) -> None:
         """Create a batch of the pods for ``owner``. Their events cause another pass, which creates more."""
