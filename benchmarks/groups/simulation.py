@@ -71,8 +71,9 @@ async def _jobs(size: int, run: Runner) -> None:
         await run.client.until(Call("GET", f"{_BATCH}/jobs/task"), lambda now: now["status"].get("succeeded") == size)
     hours = max(1, size // 3)
     spec = {"schedule": "@hourly", "jobTemplate": {"spec": {"template": template}}}
+    await run.client.create(f"{_BATCH}/cronjobs", [builtin.manifest("batch/v1", "CronJob", "hourly", spec=spec)])
+    await _advance(run, 3600 * 4)  # Until its history is full, an hour deletes no Job and costs less.
     async with run.timed("simulate N hours of an hourly CronJob", hours):
-        await run.client.create(f"{_BATCH}/cronjobs", [builtin.manifest("batch/v1", "CronJob", "hourly", spec=spec)])
         await _advance(run, 3600 * hours)
 
 
