@@ -70,15 +70,16 @@ def test_first_word_of_the_command_is_in_a_variable(cluster: Server) -> None:
 @pytest.mark.parametrize(
     ("program", "command", "expected"),
     [
-        ("echo program", ["/bin/bash", "-e", "-c", "echo script"], "program\n"),
-        ("echo program", ["/usr/bin/env", "bash", "-euo", "pipefail", "-c", "echo script"], "program\n"),
+        ("echo program", ["/bin/bash", "-e", "-c", "exec /manager --name=$HOSTNAME"], "program --name=app\n"),
+        ("echo program", ["/usr/bin/env", "bash", "-euo", "pipefail", "-c", "echo script"], "program script\n"),
+        ("sh -c 'exec echo program'", ["sh", "-c", "/migrate && /manager"], "program\n"),
         ("echo program", ["bash", "start", "-c", "file"], "program start -c file\n"),
         ("echo program", ["/manager", "-c", "file"], "program -c file\n"),
         ("echo program", ["/entrypoint.sh", "-c", "file"], "program -c file\n"),
         ("/bin/sh", ["bash", "-ec", "echo script"], "script\n"),
     ],
 )
-def test_a_shell_script_is_replaced_unless_the_program_is_a_shell(program: str, command: list, expected: str) -> None:
+def test_the_command_in_a_script_is_replaced_except_by_a_shell(program: str, command: list, expected: str) -> None:
     require_user_namespaces()
     with Server(simulate=True, exec={"app": program}) as server:
         assert output(server, pod({"name": "main", "image": "app", "command": command})) == expected

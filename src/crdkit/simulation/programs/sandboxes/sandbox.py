@@ -1,12 +1,10 @@
 """`Sandbox`, the base class of the surroundings in which the programs of one pod run."""
 
 import asyncio
-import re
 import tempfile
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from functools import partial
-from itertools import dropwhile, pairwise
 from pathlib import Path
 from typing import NamedTuple
 
@@ -15,6 +13,7 @@ from crdkit.simulation.objects import name_of, uid_of
 from crdkit.simulation.programs.containers.container import ProgramContainer
 from crdkit.simulation.programs.containers.process import Launch, Process
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
+from crdkit.simulation.programs.sandboxes.scripts import replaced_command
 from crdkit.simulation.programs.sandboxes.security import Owners, context_of
 from crdkit.simulation.programs.sandboxes.variables import Sources, expand
 from crdkit.simulation.programs.sandboxes.volumes import PodVolumes
@@ -101,14 +100,12 @@ class Sandbox(ABC):
     def launch(self, program: Sequence[str], container: JsonObject, sources: Sources) -> Launch:
         """Return the means to run a program as a container of the pod's spec. Raises `ValueError` or `OSError`."""
         variables = sources.variables(container, self._api_variables())
-        entry_point, *command_arguments = container.get("command") or [""]
-        words = [*command_arguments, *container.get("args", ())]
-        if _is_shell_script([entry_point, *words]) and not _has_shell(program):
-            words = []  # The script only starts the program that is replaced, which would reject -c.
-        arguments = [sources.counted(expand(word, variables)) for word in words]
+        words = [*(container.get("command") or [""]), *container.get("args", ())]
+        command = [sources.counted(expand(word, variables)) for word in words]
         mounts = mounts_of(container, self.volumes.by_name, variables)
         variables.setdefault("HOSTNAME", self.hostname)
-        variables["CRDKIT_COMMAND"] = expand(entry_point, variables)
+        entry_point, *arguments = replaced_command(program, command, variables)
+        variables["CRDKIT_COMMAND"] = entry_point
         for text in (*arguments, *variables.values()):
             if "\0" in text:
                 raise ValueError("an argument or variable contains a null byte")
@@ -148,22 +145,3 @@ class Sandbox(ABC):
         await self._machine.close()
         await asyncio.to_thread(self._temporary.cleanup)
         self.volumes = PodVolumes(self.directory / "volumes")  # This frees the contents of the files.
-
-
-def _is_shell_script(command: Sequence[str]) -> bool:
-    """Return whether a container runs a script as in ``sh -c SCRIPT`` or ``env bash -euo pipefail -c SCRIPT``."""
-    for previous, word in pairwise(dropwhile(lambda word: not _is_shell(word), command)):
-        if re.fullmatch("-[a-z]*c[a-z]*", word):
-            return True
-        if not word.startswith("-") and not re.fullmatch("-[a-z]*o", previous):
-            break  # This is the file of a script, and what follows are its arguments.
-    return False
-
-
-def _has_shell(command: Sequence[str]) -> bool:
-    """Return whether a command has a shell or a shell script, which may be meant to run a container's script."""
-    return any(_is_shell(word) or word.endswith(".sh") for word in command)
-
-
-def _is_shell(program: str) -> bool:
-    return program.rpartition("/")[2] in ("sh", "ash", "bash", "dash")

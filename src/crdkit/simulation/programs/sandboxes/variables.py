@@ -37,7 +37,7 @@ _SEARCH_PATHS: Final = (
 )
 _INSTALLATIONS: Final = ("PYTHONHOME", "JAVA_HOME", "GEM_HOME", "BUNDLE_GEMFILE", "DOTNET_ROOT")
 """The variables that find a program's code. They come from the machine, as they would from the image."""
-_MAX_LENGTH: Final = 128 * 1024
+MAX_LENGTH: Final = 128 * 1024
 """Linux's limit for one argument or variable."""
 _MAX_TOTAL: Final = 8 * 1024 * 1024
 
@@ -205,6 +205,6 @@ def expand(text: str, variables: Mapping[str, str]) -> str:
     for index, part in enumerate(parts):
         if index % 2:
             parts[index] = "$" if part == "$$" else variables.get(part[2:-1], part)
-        if (length := length + len(parts[index])) > _MAX_LENGTH:
-            raise ValueError(f"an argument or variable is longer than {_MAX_LENGTH} characters")
+        if (length := length + len(parts[index])) > MAX_LENGTH:
+            raise ValueError(f"an argument or variable is longer than {MAX_LENGTH} characters")
     return "".join(parts)

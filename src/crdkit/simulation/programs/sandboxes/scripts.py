@@ -1,0 +1,142 @@
+"""Finds the command that a container starts from an inline script, as in ``sh -c 'exec /manager --port=$PORT'``.
+
+The script is read and never run, since only ``--exec`` may choose a program of the machine. The rules are those of
+https://pubs.opengroup.org/onlinepubs/9799919799/utilities/V3_chap02.html, for a script with one simple command.
+"""
+
+import re
+import shlex
+from collections.abc import Mapping, Sequence
+from itertools import dropwhile
+from pathlib import PurePath
+from typing import Final
+
+from crdkit.simulation.programs.sandboxes.variables import MAX_LENGTH
+
+_SHELLS: Final = ("sh", "ash", "bash", "dash")
+_PREAMBLE: Final = re.compile(r"(?:\s|#[^\n]*+|set(?: +(?:-[euxo]++|pipefail|errexit|nounset))++ *+[;\n])*+")
+"""The comments and the shell options before a command, which do not affect it."""
+_ASSIGNMENT: Final = re.compile(r"\w++=")
+_VARIABLE: Final = r"\$(?P<name>[A-Za-z_]\w*+|[0-9@])|\$\{(?P<braced>\w++|@)(?::-(?P<default>[\w./:=,-]*+))?\}"
+_UNQUOTED_PART: Final = re.compile(
+    rf"""(?P<continuation>\\\n)|(?P<literal>'[^']*+'|\\.|[\w \t./:=,@%+^!\[\]-]++)"""
+    rf"""|"(?P<quoted>(?:[^"\\]|\\[\s\S])*+)"|{_VARIABLE}"""
+)
+_QUOTED_PART: Final = re.compile(rf"""\\(?P<escaped>[$`"\\\n])|(?P<literal>[^$`\\]++|\\|\$\Z)|{_VARIABLE}""")
+_SET_AT_START: Final = ("HOME", "PATH", "PWD")
+"""The variables that a shell has although its container does not declare them."""
+_UNCLEAR: Final = (
+    "the container's shell script does more than start one program, so the program's arguments are not known. "
+    """To replace the whole script, give --exec a shell, as in 'IMAGE=sh -c "exec PROGRAM ARGUMENTS"'"""
+)
+
+
+def replaced_command(program: Sequence[str], command: Sequence[str], variables: Mapping[str, str]) -> list[str]:
+    """Return the words whose first a ``program`` replaces: a container's ``command``, or the one in its script.
+
+    Raises `ValueError` if the script does anything else, which the program would silently go without.
+    """
+    found = _script_and_parameters(command)
+    if not found or _needs_no_translation(program):
+        return list(command)
+    script, *parameters = found
+    text = script.removeprefix(_preamble_of(script)).rstrip().removesuffix(";")
+    text = text.removesuffix(" 2>&1")  # A container's log has both streams anyway.
+    words = shlex.split(_Expansion(variables, parameters).unquoted(text))
+    if words[:1] == ["exec"]:
+        del words[0]
+    if not words or _ASSIGNMENT.match(text):
+        raise ValueError(_UNCLEAR)
+    return words
+
+
+def _script_and_parameters(command: Sequence[str]) -> list[str]:
+    """Return what follows the options in ``sh -c SCRIPT`` or ``env bash -euo pipefail -c SCRIPT``, or else nothing."""
+    words = list(dropwhile(lambda word: not _is_shell(word), command))
+    has_script = False
+    for index in range(1, len(words)):
+        if words[index].startswith("-"):
+            has_script |= bool(re.fullmatch("-[a-z]*c[a-z]*", words[index]))
+        elif not re.fullmatch("-[a-z]*o", words[index - 1]):
+            return words[index:] if has_script else []  # Without -c, this is the file of a script.
+    return []
+
+
+def _needs_no_translation(program: Sequence[str]) -> bool:
+    """Return whether a program may be meant to run a container's script, or is ``true``, which skips a container."""
+    return PurePath(program[0]).name == "true" or any(_is_shell(word) or word.endswith(".sh") for word in program)
+
+
+def _is_shell(word: str) -> bool:
+    return word.rpartition("/")[2] in _SHELLS
+
+
+def _preamble_of(script: str) -> str:
+    match = _PREAMBLE.match(script)
+    return match[0] if match else ""
+
+
+class _Expansion:
+    """Replaces the variables in a command with quoted values, so that `shlex` splits it as a shell would.
+
+    ``parameters`` are the values of ``$0``, ``$1`` and so on. The methods raise `ValueError` for any other syntax.
+    """
+
+    def __init__(self, variables: Mapping[str, str], parameters: Sequence[str]) -> None:
+        self._arguments = parameters[1:]
+        self._values = {**variables, "@": " ".join(self._arguments)}
+        self._values.update((str(number), value) for number, value in enumerate(parameters))
+        self._length = 0
+
+    def unquoted(self, text: str) -> str:
+        """Return a text that is outside of quotes, without its variables."""
+        result = ""
+        for part in _parts(_UNQUOTED_PART, text):
+            if part["literal"]:
+                result += part["literal"]
+            elif part["quoted"] is not None:
+                result += self._quoted(part["quoted"])
+            elif not part["continuation"]:  # The shell splits the value into words.
+                result += re.sub(r"[^ \t\n]+", lambda word: shlex.quote(word[0]), self._value(part))
+        return result
+
+    def _quoted(self, text: str) -> str:
+        if text in ("$@", "${@}"):
+            return shlex.join(map(self._counted, self._arguments))
+        result = ""
+        for part in _parts(_QUOTED_PART, text):
+            if part["literal"]:
+                result += part["literal"]
+            elif part["escaped"]:
+                result += part["escaped"].strip("\n")
+            elif "@" in (part["name"], part["braced"]):
+                raise ValueError(_UNCLEAR)
+            else:
+                result += self._value(part)
+        return shlex.quote(result)
+
+    def _value(self, variable: re.Match[str]) -> str:
+        name = variable["name"] or variable["braced"]
+        if name in _SET_AT_START and name not in self._values:
+            raise ValueError(_UNCLEAR)
+        return self._counted(self._values.get(name) or variable["default"] or "")
+
+    def _counted(self, value: str) -> str:
+        """Return a value after adding it to the total, since a short script can repeat a long value."""
+        self._length += len(value) + 1
+        if self._length > MAX_LENGTH:
+            raise ValueError(f"the variables in a shell script are longer than {MAX_LENGTH} characters")
+        return value
+
+
+def _parts(pattern: re.Pattern[str], text: str) -> list[re.Match[str]]:
+    """Return the matches of which a text consists. Raises `ValueError` if it has anything else."""
+    parts = []
+    position = 0
+    while position < len(text):
+        part = pattern.match(text, position)
+        if not part:
+            raise ValueError(_UNCLEAR)
+        parts.append(part)
+        position = part.end()
+    return parts

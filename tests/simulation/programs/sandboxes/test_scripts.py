@@ -1,0 +1,76 @@
+"""A program gets the arguments that its container's inline script would pass."""
+
+import subprocess
+
+import pytest
+
+from crdkit.simulation.programs.sandboxes.scripts import replaced_command
+
+VARIABLES = {"PORT": "80", "FLAGS": " -a  -b ", "ODD": 'it\'s "$PORT"; `a`', "EMPTY": ""}
+PARAMETERS = ["zero", "one", "two words"]
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        "",
+        "--verbose --bind=[::]:80",
+        "--port=$PORT ${PORT}0 $MISSING",
+        'x${FLAGS}y "$FLAGS" "$EMPTY" \'$PORT\'',
+        '$ODD "$ODD"',
+        "${MISSING:-info} ${EMPTY:-a} ${PORT:-1}",
+        '"$@" $@ $0 "$2" $3',
+        r'a\ b \$PORT "\$PORT \" \a" "^a$" "a;b" ' + "'*'",
+        "--a \\\n  --b",
+    ],
+)
+def test_arguments_are_those_that_a_shell_passes(arguments: str) -> None:
+    script = f"exec /usr/bin/printf '%s\\0' first {arguments}"
+    command = ["/bin/sh", "-c", script, *PARAMETERS]
+    printed = subprocess.check_output(command, env=VARIABLES, text=True).split("\0")[:-1]
+    assert replaced_command(["manager"], command, VARIABLES)[2:] == printed
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        ["sh", "-c", "/manager -v"],
+        ["", "sh", "-ec", "exec /manager -v 2>&1"],
+        ["/bin/bash", "-c", "--", "/manager -v;"],
+        ["env", "bash", "-euo", "pipefail", "-c", "/manager -v"],
+        ["sh", "-c", "#!/bin/sh\nset -euo pipefail\n# Start it.\nexec /manager \\\n  -v\n"],
+        ["sh", "-c", 'exec "$@"', "--", "/manager", "-v"],
+    ],
+)
+def test_ways_to_start_one_program(command: list[str]) -> None:
+    assert replaced_command(["manager"], command, {}) == ["/manager", "-v"]
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        "",
+        ". /vault/secrets; exec /manager",
+        "export A=b\n/manager",
+        "A=b /manager",
+        "/migrate && /manager",
+        "/manager | tee log",
+        "/manager --id=$(hostname)",
+        '/manager "`hostname`"',
+        "/manager ${PORT%0}",
+        "/manager $HOME/config",
+        "/manager *.yaml",
+        "/manager 'a",
+    ],
+)
+def test_script_that_does_more_is_rejected_unless_it_is_run_or_skipped(script: str) -> None:
+    command = ["sh", "-c", script]
+    with pytest.raises(ValueError, match="does more than start one program"):
+        replaced_command(["manager"], command, VARIABLES)
+    for program in (["/bin/sh", "-c", "exec manager"], ["./start.sh"], ["/usr/bin/true"]):
+        assert replaced_command(program, command, VARIABLES) == command
+
+
+def test_expansion_is_bounded() -> None:
+    with pytest.raises(ValueError, match="longer than"):
+        replaced_command(["manager"], ["sh", "-c", "/manager " + "$A" * 10_000], {"A": "a" * 100_000})
