@@ -14,6 +14,7 @@ import pytest
 from scripts.support.server_process import server_process
 from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.console.ui_process import DEMO, bearer, ui_process
+from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.slow
 
@@ -61,6 +62,27 @@ def test_browser_gets_its_own_link_and_exit_cleans_up(tmp_path) -> None:
         ui.process.wait(TIMEOUT)
         assert not worker.is_running()
         assert not ui.kubeconfig.parent.exists()
+
+
+@Requirement.ROOT.skip_unless(sys.platform == "linux" and os.geteuid() == 0)
+def test_another_user_cannot_use_the_link_of_the_browser(tmp_path) -> None:
+    opened = tmp_path / "opened"
+    with ui_process(browser_command=f"sh -c 'echo $0 > {opened}' %s") as ui:
+        code = wait_until(lambda: opened.exists() and opened.read_text().strip()).partition("#code=")[2]
+        assert status_of_sign_in_as_nobody(ui.url, code) == 401
+        assert ui.sign_in(code)
+        assert status_of_sign_in_as_nobody(ui.url, ui.code) == 201
+
+
+def status_of_sign_in_as_nobody(url: str, code: str) -> int:
+    script = """
+import http.client, os, sys, encodings.idna
+os.setuid(65534)
+connection = http.client.HTTPConnection(sys.argv[1])
+connection.request("POST", "/console/session", headers={"Authorization": "Bearer " + sys.argv[2]})
+print(connection.getresponse().status)
+"""
+    return int(subprocess.check_output([sys.executable, "-c", script, url.split("/")[2], code], timeout=TIMEOUT))
 
 
 @pytest.mark.parametrize("name", ["SIGINT", "SIGHUP"])

@@ -1,6 +1,7 @@
 """The choice of the operating system's module, and the operations that can be tried on any system."""
 
 import re
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -9,6 +10,7 @@ import pytest
 
 import crdkit
 from crdkit.apiserver.http import sockets
+from crdkit.system import SYSTEM
 from crdkit.system.macos import MacOS
 from crdkit.system.unix import Unix
 from crdkit.system.windows import Windows
@@ -64,3 +66,13 @@ def test_macos_counts_memory_in_bytes(monkeypatch):
 def test_connections_leave_descriptors_for_other_uses(monkeypatch, descriptors, expected):
     monkeypatch.setattr(sockets.SYSTEM, "raise_descriptor_limit", lambda: descriptors)
     assert sockets.max_connections() == expected
+
+
+@pytest.mark.skipif(not SYSTEM.is_unix, reason="needs Unix")
+@pytest.mark.parametrize("system", [SYSTEM, MacOS()], ids=["native", "macOS"])
+def test_a_client_is_our_own_only_while_its_socket_is_open(system):
+    with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
+        endpoints = client.getsockname(), server.getsockname()
+        assert system.is_own_client(*endpoints)
+        client.close()
+        assert not system.is_own_client(*endpoints)

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.endpoints import asgi
 from crdkit.apiserver.http import sockets
 from crdkit.apiserver.http.listener import Listener
 from crdkit.apiserver.run import Address, Server
@@ -59,7 +58,7 @@ class Console:
         self.report = installation.report
         workers = WorkerPool()
         gateway = Gateway(server.application.handle, server.registry, workers, _describe_problems(installation))
-        self._issue_code: Callable[[], str] = partial(gateway.sessions.issue_code, address.token)
+        self._issue_code: Callable[..., str] = partial(gateway.sessions.issue_code, address.token)
         listener = self._listen(gateway)
         reloading = self._files and asyncio.create_task(_reload(self._files, installation, gateway))
         if reloading:  # An unexpected error is logged at once, instead of silently ending the reloads.
@@ -89,13 +88,16 @@ class Console:
             runner.run(serve_until_stopped())
 
     def _listen(self, site: Site) -> Listener:
-        listener = Listener(partial(asgi.serve, site.handle), self._socket, None)
+        listener = Listener(site.serve, self._socket, None)
         listener.start()
         return listener
 
-    def sign_in_url(self) -> str:
-        """Return a new single-use link that signs in, on a server as its administrator. The console must be serving."""
-        return f"{self.url}#code={self._issue_code()}"
+    def sign_in_url(self, *, is_exposed: bool = False) -> str:
+        """Return a new single-use link that signs in, on a server as its administrator. The console must be serving.
+
+        A link that ``is_exposed`` to the machine's other users works only from a process of this user.
+        """
+        return f"{self.url}#code={self._issue_code(is_exposed=is_exposed)}"
 
     def close(self) -> None:
         """Release the port."""

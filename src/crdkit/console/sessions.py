@@ -15,6 +15,12 @@ class _Session(NamedTuple):
     token: str
 
 
+class _Code(NamedTuple):
+    token: str
+    expiry: float
+    is_exposed: bool
+
+
 class Sessions:
     """Stores the API bearer token behind each web console session ID and single-use sign-in code.
 
@@ -22,25 +28,31 @@ class Sessions:
     """
 
     def __init__(self) -> None:
-        self._codes: dict[bytes, tuple[str, float]] = {}
+        self._codes: dict[bytes, _Code] = {}
         self._sessions: dict[bytes, _Session] = {}
 
-    def issue_code(self, token: str) -> str:
+    def issue_code(self, token: str, *, is_exposed: bool = False) -> str:
         """Create a sign-in code that a browser can exchange once for a session, within `CODE_LIFETIME_SECONDS`.
 
-        The session uses the bearer token ``token``, which is not sent to the browser.
+        The session uses the bearer token ``token``, which is not sent to the browser. A code ``is_exposed`` if other
+        users of the machine may get to see it.
         """
         code = secrets.token_urlsafe(18)
-        self._codes[_digest(code)] = token, time.monotonic() + CODE_LIFETIME_SECONDS
+        self._codes[_digest(code)] = _Code(token, time.monotonic() + CODE_LIFETIME_SECONDS, is_exposed)
         return code
+
+    def is_exposed(self, credential: str) -> bool:
+        """Return whether a credential is an unused sign-in code that other users of the machine may have seen."""
+        code = self._codes.get(_digest(credential))
+        return code is not None and code.is_exposed
 
     def redeem_code(self, code: str) -> str | None:
         """Exchange a single-use sign-in code for its bearer token.
 
         Return None if the code is unknown, used or expired.
         """
-        token, expiry = self._codes.pop(_digest(code), (None, 0))
-        return token if time.monotonic() < expiry else None
+        found = self._codes.pop(_digest(code), None)
+        return found.token if found and time.monotonic() < found.expiry else None
 
     def open(self, user: str, token: str) -> str:
         """Start a web console session that uses a user's bearer token, and return the session ID.

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from socket import socket
 
 type SignalHandler = Callable[[int, FrameType | None], None]
+type Endpoint = tuple[str, int]
 
 
 class System(ABC):
@@ -54,6 +55,13 @@ class System(ABC):
 
     def drop_incoming_packets(self, sock: socket) -> None:  # noqa: B027
         """Keep the kernel from acknowledging anything that a TCP socket receives, if that is possible."""
+
+    def is_own_client(self, client: Endpoint, server: Endpoint) -> bool:
+        """Return whether an open TCP connection on IPv4's loopback comes from this user, or from an administrator.
+
+        Only a system that shows the command lines of processes to other users needs to check that.
+        """
+        return True
 
     def tune_malloc(self) -> None:  # noqa: B027
         """Reduce the memory use of a server. Call this before starting threads. Repeated calls are harmless."""

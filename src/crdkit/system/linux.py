@@ -5,8 +5,10 @@ import os
 import socket
 import sys
 from contextlib import suppress
+from pathlib import Path
 from typing import Final, override
 
+from crdkit.system.base import Endpoint
 from crdkit.system.unix import Unix
 
 assert sys.platform == "linux"
@@ -50,6 +52,17 @@ class Linux(Unix):
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
     @override
+    def is_own_client(self, client: Endpoint, server: Endpoint) -> bool:
+        """Ask the kernel's table of sockets, which also has those of a confined browser, and of a relay as in WSL."""
+        wanted = _in_socket_table(client), _in_socket_table(server)
+        for line in Path("/proc/net/tcp").read_text(encoding="ascii").splitlines()[1:]:
+            _, local, remote, _, _, _, _, user, _, inode, *_ = line.split()
+            # A socket that has been closed has no inode, and seems to belong to root.
+            if (local, remote) == wanted and int(inode):
+                return int(user) in (os.geteuid(), 0)
+        return False
+
+    @override
     def tune_malloc(self) -> None:
         """Make glibc's malloc share one pool among threads, and return large freed blocks to the kernel."""
         import ctypes
@@ -88,3 +101,9 @@ class Linux(Unix):
         for kind, limit in limits.items():
             with suppress(ProcessLookupError, PermissionError):  # The process has ended, or has a lower limit.
                 resource.prlimit(pid, kind, (limit, limit))
+
+
+def _in_socket_table(endpoint: Endpoint) -> str:
+    """Return an address and a port as ``/proc/net/tcp`` writes them."""
+    host, port = endpoint
+    return f"{int.from_bytes(socket.inet_aton(host), sys.byteorder):08X}:{port:04X}"

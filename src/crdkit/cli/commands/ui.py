@@ -86,8 +86,11 @@ def ui(
 
 
 def _open_browser(console: Console) -> None:
+    # The link appears in the process list. A private file that redirects to it would not, but a browser in a snap,
+    # outside WSL or behind a remote editor could not open such a file.
+    link = console.sign_in_url(is_exposed=True)
     # Some browsers do not return until they are closed.
-    threading.Thread(target=webbrowser.open, args=(console.sign_in_url(),), daemon=True).start()
+    threading.Thread(target=webbrowser.open, args=(link,), daemon=True).start()
 
 
 def _is_meant_as_trace(path: str) -> bool:

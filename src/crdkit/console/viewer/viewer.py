@@ -67,9 +67,9 @@ class Viewer(Site):
         self._notice = cut_off_notice(sections)
         self._sections = list(map(SectionPages, sections))
 
-    def issue_code(self) -> str:
-        """Create a single-use sign-in code."""
-        return self.sessions.issue_code(_USER)
+    def issue_code(self, *, is_exposed: bool) -> str:
+        """Create a single-use sign-in code, as `Sessions.issue_code` does."""
+        return self.sessions.issue_code(_USER, is_exposed=is_exposed)
 
     async def route(self, request: HttpRequest, credential: str) -> HttpResponse | None:
         """Return the response to a request for data, or None if nothing is served at its path. Raises `StatusError`."""
