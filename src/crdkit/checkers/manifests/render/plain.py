@@ -34,6 +34,12 @@ _SECOND_FIELD: Final = re.compile(rb"apiVersion|^metadata:", re.MULTILINE)
 _YTT_FILE: Final = re.compile(rb"#@(?<![^\n]#@)(?: load\(|data/values|overlay/)")
 """Matches at the start of a line. A pattern that starts with plain text is found much faster than one with ``^``."""
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
+_TEMPLATE_SUFFIXES: Final = (
+    *(".cue", ".erb", ".gotmpl", ".j2", ".jinja", ".jinja2", ".jsonnet", ".libsonnet"),
+    *(".mustache", ".template", ".tftpl", ".tmpl", ".tpl"),
+)
+_PROSE_SUFFIXES: Final = (".adoc", ".html", ".md", ".rst", ".txt")
+"""A template for such a file, such as ``README.md.gotmpl``, has objects only as examples."""
 
 
 def plan(tree: Tree, path: Path, origin: Origin = PLAIN) -> Build:
@@ -136,8 +142,11 @@ def has_objects(tree: Tree, path: Path) -> bool:
 
 
 def _has_manifest_or_template_name(path: Path) -> bool:
-    """Return whether a file is named like ``app.yaml`` or ``app.yaml.j2``, or is among the templates of a chart."""
-    if any(suffix.lower() in files.SUFFIXES for suffix in path.suffixes):
+    """Return whether a file is named like ``app.yaml``, ``app.yaml.in`` or ``app.j2``, or is a chart's template."""
+    suffixes = [suffix.lower() for suffix in path.suffixes]
+    if any(suffix in files.SUFFIXES for suffix in suffixes):
+        return True
+    if path.suffix.lower() in _TEMPLATE_SUFFIXES and not any(suffix in _PROSE_SUFFIXES for suffix in suffixes):
         return True
     charts = [parent.parent for parent in path.parents if parent.name == "templates"]
     return path.name != "NOTES.txt" and any((chart / "Chart.yaml").is_file() for chart in charts)
@@ -145,12 +154,16 @@ def _has_manifest_or_template_name(path: Path) -> bool:
 
 def _contains_object(tree: Tree, path: Path) -> bool:
     """Return whether a skipped file has a Kubernetes object, or cannot be read and so may have one."""
+    if path.suffix.lower() == ".jsonnet":  # It usually gets its objects from libraries, so its text shows nothing.
+        return True
     try:
         content = tree.content(path)
     except NoInput:
         return True
     if not (_TYPE_FIELD.search(content) and _SECOND_FIELD.search(content)):
         return False
+    if path.suffix.lower() in (".cue", ".libsonnet"):  # These can happen to be valid YAML, with another meaning.
+        return True
     # Unlike `Tree.read`, this stops at the first object and keeps no document in memory.
     return any(map(_may_be_object, documents.scan_text(content, str(path)))) or _has_object_list(content)
 
