@@ -48,6 +48,8 @@ WARNINGS = {
     "validate old.yaml --crds old.yaml --helm-option=-a": "--helm-option has no effect without a Helm chart",
     "validate old.yaml --against old.yaml --helm-values a": "--helm-values has no effect without a Helm chart",
     "test passing.test.yaml --helm-values a": "--helm-values has no effect without a Helm chart",
+    "validate old.yaml --substitute A=b": "--substitute has no effect without one of its variables",
+    "lint old.yaml variable.yaml --no-render --substitute NAM=b": "--substitute has no effect without one of its variables",
     "validate old.yaml --force-conflicts": "--force-conflicts has no effect without --method server-side",
     "validate old.yaml -v -o junit": "--verbose has no effect with --output junit",
     "lint old.yaml --style --only-rule pattern-unanchored": "--style has no effect with --only-rule",
@@ -61,6 +63,7 @@ def _inputs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(shutil.copytree(ROOT / "tests/stability/inputs", tmp_path / "inputs"))
     monkeypatch.setattr(serving, "configured", lambda *_, **__: sys.exit(0))
     Path(".crdkit.yaml").write_text("{helm-values: a.yaml, validate: {force-conflicts: true}}")
+    Path("variable.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: '${A:-${NAME}}'}}")
     Path("policy.yaml").write_text("{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}")
 
 
@@ -85,6 +88,7 @@ def test_unused_option_is_reported(command: str, message: str) -> None:
         pytest.param("run --fake-kind --pod-startup-time 1s -- true", marks=unix_only),
         "validate old.yaml",
         "validate old.yaml --no-render",
+        "validate variable.yaml --substitute NAME=a --substitute OTHER=b",
         "validate old.yaml --method server-side --force-conflicts",
         "validate app --kustomize-option=--load-restrictor=LoadRestrictionsNone",
         "validate old.yaml --crds app --kustomize-option=--load-restrictor=LoadRestrictionsNone",

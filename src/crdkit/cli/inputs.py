@@ -133,7 +133,8 @@ def load(paths: Sequence[str], reading: ReadOptions, progress: Progress, *, is_w
 
 
 def warn_if_nothing_to_render(reading: ReadOptions) -> None:
-    """Warn about the options for Helm or kustomize that have applied to nothing. Call this after all input is read."""
+    """Warn about the options for rendering that have applied to nothing. Call this after all input is read."""
+    options.warn_unused("without one of its variables in a manifest outside a chart", *{"substitute"} - reading.used)
     if reading.render:  # --no-render has its own warning.
         options.warn_unused("without a Helm chart in the input", *set(_HELM_PARAMETERS) - reading.used)
         options.warn_unused("without a kustomization in the input", *{"kustomize_option"} - reading.used)

@@ -86,7 +86,7 @@ class ReadOptions:
     pipes: dict[Path, bytes] = field(default_factory=dict, compare=False, repr=False)
     """The content of each pipe that has been read, since a second read would find nothing. Copies share it too."""
     used: set[str] = field(default_factory=set, compare=False, repr=False)
-    """The names of the options for Helm and kustomize that have applied to some input. Copies share it too."""
+    """The names of the options for rendering that have applied to some input. Copies share it too."""
 
     @property
     def reports_skipped_objects(self) -> bool:

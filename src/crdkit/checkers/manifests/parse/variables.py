@@ -19,6 +19,7 @@ from crdkit.checkers.manifests.parse.origin import Tool
 
 VARIABLE: Final = re.compile(r"\$\{ *+#?(?P<name>[A-Za-z_]\w*+) *+(?P<operation>(?>[^{}$]|\$\{[^{}$]*+\})*+)\}")
 _TOKEN: Final = re.compile(rf"\$\$|{VARIABLE.pattern}")
+_NAME: Final = re.compile(r"\$\{ *+#?(\w++)")
 _DEFAULT: Final = re.compile(r":?[=-]")
 _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
 
@@ -32,6 +33,12 @@ def may_have_variables(document: Document) -> bool:
         return False
     switches = (string_at(document.value, "metadata", field, _SWITCH) for field in ("labels", "annotations"))
     return "disabled" not in switches
+
+
+def names_in(inputs: Iterable[Input]) -> set[str]:
+    """Return the names of the variables in the objects to which substitution applies, also those in defaults."""
+    substituted = filter(may_have_variables, documents.objects(inputs))
+    return {name for document in substituted for name in _NAME.findall(json.encode(document.value).decode())}
 
 
 def substitute_all(inputs: Iterable[Input], values: Mapping[str, str]) -> list[Input]:

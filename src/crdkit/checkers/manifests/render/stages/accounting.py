@@ -23,6 +23,8 @@ def account(tree: Tree, results: Sequence[BuildResult]) -> Manifests:
     """
     inputs = _without_repeated_errors([item for result in results for item in result.inputs])
     if tree.options.variables:
+        if not variables.names_in(inputs).isdisjoint(tree.options.variables):
+            tree.options.used.add("substitute")
         inputs = variables.substitute_all(inputs, tree.options.variables)
     used, skipped = _used_and_skipped(tree)
     unrendered = list(dict.fromkeys(_unrendered(tree, results, inputs)))
