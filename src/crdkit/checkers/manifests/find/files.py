@@ -181,7 +181,7 @@ class Listing:
         except OSError as error:
             reject_unreadable(error)
         for entry in entries:
-            if not entry.name.startswith("."):
+            if not is_hidden(entry.name):
                 self._add_entry(entry, scope)
             elif entry.name not in (".git", ".crdkit.yaml"):
                 self.skipped[str(entry)] = Unchecked(Reason.NOT_DEPLOYED, "hidden")
@@ -212,6 +212,11 @@ class Listing:
         path = locate(name)
         self.found.setdefault(path, name)
         self.scopes.setdefault(path, scope)
+
+
+def is_hidden(relative: str) -> bool:
+    """Return whether a name, or any part of a relative path with forward slashes, starts with a dot."""
+    return "/." in f"/{relative}"
 
 
 def _has_manifest_name(entry: Path) -> bool:

@@ -186,7 +186,7 @@ def _hidden_files(tree: Tree) -> dict[Path, list[Path]]:
     for checkout in {scope.checkout for scope in hidden.values()}:
         root = files.real(checkout.root)
         known_to_git = _known_to_git(tree, root) if checkout.is_repository else []
-        candidates.update(root / name for name in known_to_git if "/." in f"/{name}")
+        candidates.update(root / name for name in known_to_git if files.is_hidden(name))
         for entry, scope in hidden.items():
             if scope.checkout == checkout and not known_to_git and not entry.is_symlink():
                 candidates.update([entry], files.walk(entry))
