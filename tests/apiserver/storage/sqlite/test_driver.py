@@ -4,6 +4,7 @@ import asyncio
 import errno
 import os
 import sqlite3
+import sys
 from pathlib import Path
 
 import pytest
@@ -168,6 +169,34 @@ async def test_file_that_is_not_a_database(tmp_path: Path) -> None:
     with pytest.raises(Corrupted) as raised:
         await SqliteDriver.open(tmp_path)
     assert str(raised.value) == f"{tmp_path / 'state.db'} is corrupt: file is not a database"
+
+
+@pytest.mark.parametrize("content", [b"", b"S", None], ids=["empty", "one byte", "deleted"])
+async def test_store_that_has_lost_its_database_is_not_taken_for_a_new_one(
+    tmp_path: Path, content: bytes | None
+) -> None:
+    (tmp_path / "state.db-wal").write_bytes(b"the latest writes")
+    if content is not None:
+        (tmp_path / "state.db").write_bytes(content)
+    with pytest.raises(Corrupted, match=r"state\.db (has been truncated|is missing).*restore a backup"):
+        await SqliteDriver.open(tmp_path)
+    assert (tmp_path / "state.db-wal").read_bytes() == b"the latest writes"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("step", ["sqlite3.connect", "os.replace", "connections.queries.migrate"])
+async def test_store_opens_after_its_first_start_was_killed(tmp_path: Path, step: str) -> None:
+    script = f"""
+import os, pathlib, sqlite3, sys
+from crdkit.apiserver.storage.sqlite import connections
+{step} = lambda *arguments, **options: os._exit(9)
+connections.create(pathlib.Path(sys.argv[1], "state.db"))
+"""
+    process = await asyncio.create_subprocess_exec(sys.executable, "-c", script, tmp_path)
+    assert await process.wait() == 9
+    driver = await SqliteDriver.open(tmp_path)
+    await driver.put("/a", b"1", expected=ABSENT)
+    await driver.close()
 
 
 async def test_corrupt_pages(tmp_path: Path) -> None:

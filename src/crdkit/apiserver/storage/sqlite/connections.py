@@ -5,7 +5,7 @@ from __future__ import annotations
 import errno
 import os
 import sqlite3
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -37,11 +37,18 @@ STATEMENTS: Final = 250
 WRITE_BUSY_TIMEOUT_MS: Final = 5_000
 """Busy timeout of the write connection, in case another program is writing to the file."""
 
+_HEADER_BYTES: Final = 100
+"""The size of the header with which every SQLite database begins."""
+
 
 def create(path: Path) -> sqlite3.Connection:
     """Open the SQLite database for writing, and create or upgrade its tables. Raises `StorageError`."""
     with translated(path):
-        _require_writable(path)
+        own_files.check(path, own_files.ANY)  # SQLite itself rejects a file that is no database.
+        _reject_remains(path)
+        if not path.exists():
+            _create_file(path)
+        os.close(os.open(path, os.O_RDWR))  # SQLite would silently open an unwritable file as read-only.
         connection = connect(path)
         try:
             queries.check_is_store(connection, path)
@@ -67,13 +74,23 @@ def connect(path: Path) -> sqlite3.Connection:
     return connection
 
 
-def _require_writable(path: Path) -> None:
-    """Raise `OSError` if the database file is not writable. A missing file is created with mode 0600.
+def _reject_remains(path: Path) -> None:
+    """Raise `Corrupted` if a store has lost its database, since SQLite would take it for a new one and drop its log."""
+    log = path.with_name(f"{path.name}-wal")
+    if path.exists() and path.stat().st_size < _HEADER_BYTES:
+        problem = "has been truncated"
+    elif not path.exists() and log.exists() and log.stat().st_size:
+        problem = "is missing, although its write-ahead log exists"
+    else:
+        return
+    raise Corrupted(f"{path} {problem}; restore a backup with --replace, or delete {path}* to start with no objects")
 
-    Without this check, SQLite would silently open an unwritable file as read-only.
-    """
-    own_files.check(path, own_files.ANY)  # SQLite itself rejects a file that is no database.
-    os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600))
+
+def _create_file(path: Path) -> None:
+    """Create a database without tables, with mode 0600. A crash leaves all of it or no file, and never an empty one."""
+    with own_files.replacing(path, own_files.EMPTY) as temporary, closing(connect(temporary)) as connection:
+        connection.execute("PRAGMA journal_mode = WAL")  # This writes and flushes the header.
+    SYSTEM.sync_directory(path.parent)
 
 
 def make_directory(directory: Path) -> None:

@@ -377,8 +377,6 @@ def _prepare(directory: Path) -> tuple[DirectoryLock, sqlite3.Connection, Page]:
     path = directory / connections.NAME
     with contextlib.ExitStack() as on_failure, connections.translated(path):
         on_failure.callback(lock.release)
-        if path.exists() and not _size(path):
-            logger.warning("%s is empty, starting with no objects", path)
         connection = connections.create(path)
         on_failure.callback(connection.close)
         state = queries.read(connection, "", None, "", 0)
