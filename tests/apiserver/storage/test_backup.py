@@ -186,15 +186,15 @@ async def test_passed_integrity_check_allows_writes(tmp_path: Path, monkeypatch:
 
 async def test_repair_reports_and_keeps_a_database_whose_pages_are_damaged(tmp_path: Path) -> None:
     driver = MemoryDriver()
-    await fill(driver, 5)
+    await fill(driver, 5, b"{}")
     await back_up(driver, tmp_path / "state.db")
     with (tmp_path / "state.db").open("r+b") as file:
         page_size = int.from_bytes(file.read(18)[16:])
         file.seek(page_size + 3)  # The number of rows in the first page of the table.
         file.write((1).to_bytes(2))
-    assert DAMAGED in repair_directory(tmp_path, dry_run=True)
-    assert repair_directory(tmp_path, dry_run=False)[DAMAGED].is_file()
-    assert repair_directory(tmp_path, dry_run=True) == {}
+    assert DAMAGED in repair_directory(tmp_path, dry_run=True).files
+    assert repair_directory(tmp_path, dry_run=False).files[DAMAGED].is_file()
+    assert repair_directory(tmp_path, dry_run=True).files == {}
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])

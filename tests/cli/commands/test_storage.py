@@ -8,7 +8,7 @@ import urllib.request
 import pytest
 
 from scripts.support.server_process import server_process
-from scripts.support.waiting import TIMEOUT
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.apiserver.client import KITES, kite, kite_crd
 
 pytestmark = pytest.mark.slow
@@ -55,6 +55,34 @@ def test_invalid_event_ttl(tmp_path, ttl):
     result = run(tmp_path, "serve", "--http", "--port", "0", f"--event-ttl={ttl}")
     assert result.returncode == 2
     assert "expected a duration" in result.stderr
+
+
+def test_repair_keeps_the_dependents_of_a_corrupt_object(tmp_path):
+    path = "/api/v1/namespaces/default/configmaps"
+
+    def create(server, name, *owners):
+        references = [{"apiVersion": "v1", "kind": "ConfigMap", **owner} for owner in owners]
+        created = call(server, path, {"metadata": {"name": name, "ownerReferences": references}, "data": {name: "a"}})
+        return {"name": name, "uid": created["metadata"]["uid"]}
+
+    with server_process(tmp_path, "--http", "--no-controllers") as server:
+        lost, intact = create(server, "lost"), create(server, "intact")
+        create(server, "only", lost)
+        create(server, "shared", lost, intact)
+        create(server, "garbage", {"name": "deleted", "uid": "deleted"})
+    database = tmp_path / "store" / "state.db"
+    database.write_bytes(database.read_bytes().replace(b'{"lost":"a"}', b'{"lost":"b"}'))
+    keys = [f"/registry/configmaps/default/{name}" for name in ("only", "shared")]
+
+    dry_run = run(tmp_path, "storage", "repair", "--dry-run").stdout.splitlines()
+    assert dry_run[1:] == [f"Depends on a corrupt object: {key}" for key in keys]
+    repair = run(tmp_path, "storage", "repair").stdout.splitlines()
+    assert repair[1:] == [f"Kept {key} without its lost owner" for key in keys]
+
+    with server_process(tmp_path, "--http") as server:
+        wait_until(lambda: "garbage" not in [item["metadata"]["name"] for item in call(server, path)["items"]])
+        assert "ownerReferences" not in call(server, f"{path}/only")["metadata"]
+        assert [owner["name"] for owner in call(server, f"{path}/shared")["metadata"]["ownerReferences"]] == ["intact"]
 
 
 def test_recovery_from_a_corrupt_crd_keeps_its_custom_resources(tmp_path):

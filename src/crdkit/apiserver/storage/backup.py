@@ -11,10 +11,11 @@ import re
 import sqlite3
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apiserver.storage.errors import Corrupted, StorageError
 from crdkit.apiserver.storage.lock import DirectoryLock
+from crdkit.apiserver.storage.orphans import orphan_dependents
 from crdkit.apiserver.storage.sqlite import connections, queries
 from crdkit.apiserver.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision
 from crdkit.system import SYSTEM, lookup, own_files
@@ -215,12 +216,20 @@ def _current_entries(copy: sqlite3.Connection) -> list[Entry]:
 # Repair
 
 
-def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
+class Repair(NamedTuple):
+    """What a repair changes in a store."""
+
+    files: dict[str, Path]
+    """The file in which the value of each corrupt key is saved. The key `DAMAGED` stands for the whole database."""
+    orphans: list[str]
+    """The keys of the objects that lose their reference to a removed owner."""
+
+
+def repair_directory(directory: Path, *, dry_run: bool) -> Repair:
     """Rebuild a SQLite store without its corrupt objects, saving each of those to a file for inspection.
 
-    Returns the path of that file for each corrupt key. If the database itself is damaged, objects can be missing
-    unnoticed, so all of it is saved under the key `DAMAGED`. With ``dry_run``, nothing is saved or removed. Raises
-    `StorageError`.
+    If the database itself is damaged, objects can be missing unnoticed, so all of it is saved. With ``dry_run``,
+    nothing is saved or changed. Raises `StorageError`.
     """
     path = directory / connections.NAME
     if not lookup.may_exist(path):
@@ -233,13 +242,16 @@ def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
         files = {entry.key: directory / f"corrupt-{entry.revision}.json" for entry in corrupt}
         if is_damaged:
             files[DAMAGED] = directory / f"corrupt-{newest}.db"
+        orphans = orphan_dependents(intact, corrupt, is_damaged=is_damaged)
         if not dry_run:
             if is_damaged:
                 _save(files[DAMAGED], path.read_bytes())
             for entry in corrupt:
                 _save(files[entry.key], entry.value)
-            _write(intact, Revision(newest + REVISION_BUMP), path, own_files.ANY)
-    return files
+            entries = [entry for entry in intact if entry.key not in orphans]
+            entries += [Entry(key, value, Revision(newest + 1)) for key, value in orphans.items()]
+            _write(entries, Revision(newest + REVISION_BUMP), path, own_files.ANY)
+    return Repair(files, sorted(orphans))
 
 
 def _save(file: Path, content: bytes) -> None:

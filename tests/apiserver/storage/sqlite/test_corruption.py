@@ -36,13 +36,13 @@ def execute(store, script):
 )
 async def test_corrupt_value_is_reported_and_repaired(store, tmp_path, script, value):
     execute(store, f"{script} UPDATE entries SET value = '{value.decode()}' WHERE key = '/victim'")
-    assert list(repair_directory(store, dry_run=True)) == ["/victim"]
+    assert list(repair_directory(store, dry_run=True).files) == ["/victim"]
     with pytest.raises(Corrupted, match=r"stored value of /victim is corrupt.*crdkit storage repair"):
         await SqliteDriver.open(store)
     with pytest.raises(Corrupted, match="/victim"):
         back_up_directory(store, tmp_path / "backup")
 
-    assert repair_directory(store, dry_run=False)["/victim"].read_bytes() == value
+    assert repair_directory(store, dry_run=False).files["/victim"].read_bytes() == value
     driver = await SqliteDriver.open(store)
     assert [(entry.key, entry.value) for entry in (await driver.read("")).entries] == [("/good", GOOD)]
     with pytest.raises(Compacted):

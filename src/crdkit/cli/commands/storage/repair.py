@@ -20,14 +20,16 @@ def repair(*, data_dir: Path | None, dry_run: bool) -> None:
     """Remove objects whose stored values are corrupt, so that the server can start again.
 
     The server must be stopped. Each removed value is saved to a file, from which you can recreate the object.
-    The garbage collector deletes the dependents of a removed object; to prevent that, serve without controllers.
+    Its dependents lose their reference to it, so that the garbage collector keeps them.
     """
     try:
-        corrupt = repair_directory(options.store_directory(data_dir), dry_run=dry_run)
+        corrupt, orphans = repair_directory(options.store_directory(data_dir), dry_run=dry_run)
     except StorageError as error:
         raise click.ClickException(str(error)) from error
     for key, file in corrupt.items():
         click.echo(f"Corrupt: {key}" if dry_run else f"Removed {key}; the old content is saved in {file}")
+    for key in orphans:
+        click.echo(f"Depends on a corrupt object: {key}" if dry_run else f"Kept {key} without its lost owner")
     if not corrupt:
         click.echo("No corrupt objects found.")
     elif dry_run:
