@@ -305,6 +305,57 @@ def test_new_default_replaces_a_false_that_is_never_converted(
         assert apps.get()["spec"]["x"] is True
 
 
+def move_flag(part: str, *, is_forgotten: bool, has_omitempty: bool) -> Callable[[Json, str], Json]:
+    """Return a webhook in Go that renames ``enabled`` to ``active`` in the spec or the status, or forgets to."""
+
+    def convert(obj: Json, api_version: str) -> Json:
+        source, target = ("enabled", "active") if api_version.endswith("v2") else ("active", "enabled")
+        fields = obj.get(part, {})
+        if fields.pop(source, False) and not is_forgotten:
+            fields[target] = True
+        if target == "enabled" and not has_omitempty:
+            fields.setdefault(target, False)
+        return obj | {"apiVersion": api_version}
+
+    return convert
+
+
+@contextmanager
+def stored_false(server: Server, directory: Path, part: str, new: Json, convert: Json) -> Iterator[Apps]:
+    """Provide an object that was stored in v1 with ``enabled: false``. Without managers, only its values count."""
+    schemas = {"v1": {part: struct(enabled=BOOLEAN, name=STRING)}, "v2": {part: struct(name=STRING, **new)}}
+    with installed_apps(server.url, directory, schemas, convert) as apps:
+        apps.apply("deployer", "v1")
+        apps.update("deployer", "v1", **{part: {"enabled": False, "name": "n"}})
+        apps.client.call("PATCH", apps.path("v1"), {"metadata": {"managedFields": [{}]}}, content_type=MERGE)
+        apps.release("v2", v1=True, v2=True)
+        yield apps
+
+
+@pytest.mark.parametrize("has_omitempty", [True, False])
+@pytest.mark.parametrize("part", ["spec", "status"])
+def test_default_of_a_renamed_field_does_not_replace_a_forgotten_false(
+    server: Server, tmp_path: Path, part: str, has_omitempty: bool
+) -> None:
+    convert = move_flag(part, is_forgotten=True, has_omitempty=has_omitempty)
+    with stored_false(server, tmp_path, part, {"active": BOOLEAN | {"default": True}}, convert) as apps:
+        apps.assert_blocked(f"default/a: {part}.enabled may be replaced by the default of {part}.active: it is false")
+        assert apps.migrate("--force").exit_code == 0
+        assert apps.get()[part]["active"] is True
+
+
+@pytest.mark.parametrize("has_omitempty", [True, False])
+@pytest.mark.parametrize("part", ["spec", "status"])
+def test_default_of_a_new_field_does_not_block_a_converted_false(
+    server: Server, tmp_path: Path, part: str, has_omitempty: bool
+) -> None:
+    convert = move_flag(part, is_forgotten=False, has_omitempty=has_omitempty)
+    new = {"active": BOOLEAN, "tls": BOOLEAN | {"default": True}}
+    with stored_false(server, tmp_path, part, new, convert) as apps:
+        assert apps.migrate().exit_code == 0
+        assert apps.get()[part] == {"name": "n", "tls": True}
+
+
 def test_new_default_may_come_back_in_another_form(server: Server, tmp_path: Path) -> None:
     def normalize(obj: Json, api_version: str) -> Json:
         if obj.get("spec", {}).get("x") == "10m":

@@ -75,6 +75,12 @@ def version_schemas(crd: JsonObject) -> dict[str, Structural]:
     return {version["name"]: structural.build(version_schema(version) or {}) for version in crd["spec"]["versions"]}
 
 
+def has_status(crd: JsonObject, version: str) -> bool:
+    """Return whether a version of a CRD has the status subresource."""
+    (entry,) = (entry for entry in crd["spec"]["versions"] if entry["name"] == version)
+    return value_at(entry, "subresources", "status") is not None
+
+
 def collection_path(crd: JsonObject, version: str, namespace: str = "") -> str:
     """Return the path of a CRD's objects in one namespace, or by default in all."""
     scope = f"/namespaces/{namespace}" if namespace else ""

@@ -94,7 +94,7 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
 
     ``written`` is the dry run in the version that the migration writes. It shows which defaults that version adds.
     """
-    defaults = list(compare_resources(written.before, with_defaults(written.before, written.schema), written.schema))
+    defaults = added_defaults(written)
     dry_run = _with_new_defaults(dry_run, defaults)
     for difference in _differences(dry_run):
         field = paths.any_items(difference.path)
@@ -106,6 +106,11 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
         is_expected = _is_new_default(difference, defaults) or _is_rewritten_annotation(difference, written)
         severity = Severity.WARNING if is_expected or _is_usually_harmless(difference) else Severity.ERROR
         yield Problem(f"{format_path(field)} {_EFFECTS[difference.outcome]}", detail, severity)
+
+
+def added_defaults(written: DryRun) -> list[Difference]:
+    """Return the defaults that an object lacks, and gets in the version that the migration writes."""
+    return list(compare_resources(written.before, with_defaults(written.before, written.schema), written.schema))
 
 
 def _with_new_defaults(dry_run: DryRun, defaults: list[Difference]) -> DryRun:

@@ -30,6 +30,7 @@ from crdkit.checkers.versions.migration.crds import (
     ObjectReference,
     checked,
     collection_path,
+    has_status,
     read_ahead,
     reference_to,
     require,
@@ -41,6 +42,7 @@ from crdkit.checkers.versions.migration.crds import (
     write_version,
 )
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
+from crdkit.checkers.versions.migration.forgotten_zeros import find_forgotten_zeros
 from crdkit.checkers.versions.migration.lost_values import (
     DryRun,
     Problem,
@@ -198,6 +200,7 @@ class Migration:
     def _check_object(self, reference: ObjectReference, listed: _Listed) -> list[Problem]:
         try:
             dry_runs = self._dry_runs(reference, listed)
+            problems = list(self._check_values(reference, dry_runs))
         except ApiError as error:
             if listed and error.code == HTTPStatus.CONFLICT:
                 return self._check_object(reference, {})
@@ -206,9 +209,19 @@ class Migration:
             problems = [] if is_harmless else [Problem(f"cannot check which values would be lost: {_explain(error)}")]
             return [*problems, *map(Problem, self._check_managers(reference, {}))]
         written = dry_runs[self._version]
-        versions = (version for version in self._checked_versions if version in dry_runs)
-        problems = [problem for version in versions for problem in find_changed_values(dry_runs[version], written)]
         return [*problems, *map(Problem, self._check_managers(reference, {self._version: written.before}))]
+
+    def _check_values(self, reference: ObjectReference, dry_runs: Mapping[str, DryRun]) -> Iterator[Problem]:
+        """Yield the problems with an object's values, in each version that has a dry run. Raises `ApiError`."""
+        written = dry_runs[self._version]
+        for version in self._checked_versions:
+            if version not in dry_runs:
+                continue
+            yield from find_changed_values(dry_runs[version], written)
+            if uses_webhook(self.crd) and version != self._version:
+                path = self._path(reference, version)
+                is_split = has_status(self.crd, version)
+                yield from find_forgotten_zeros(self._client, path, dry_runs[version], written, has_status=is_split)
 
     def _dry_runs(self, reference: ObjectReference, listed: _Listed) -> dict[str, DryRun]:
         """Return the dry runs that show which values of an object saving it would change. Raises `ApiError`.

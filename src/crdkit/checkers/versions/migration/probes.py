@@ -31,7 +31,7 @@ _MAX_VALUES: Final = 200
 
 Each costs a request, so this bounds the work. An old field that only a later value would affect is not seen.
 """
-_REJECTED_CONTENT: Final = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.UNPROCESSABLE_ENTITY)
+REJECTED_CONTENT: Final = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.UNPROCESSABLE_ENTITY)
 """The responses of validation and admission, which run only if an apply has no conflict."""
 
 
@@ -148,7 +148,7 @@ class Prober:
                 conflicts = {(cause.get("message"), cause.get("field")) for cause in causes}
                 changed = [source for conflict, source in self._by_conflict.items() if conflict in conflicts]
                 return Effects(changed=frozenset(changed))
-            return Effects() if error.code in _REJECTED_CONTENT else None
+            return Effects() if error.code in REJECTED_CONTENT else None
 
     def _remove(self, field: Field) -> Effects | None:
         """Remove a field in a dry run, and return the old fields that their managers lose, or None if that fails."""
