@@ -71,7 +71,9 @@ def test_rewrites_objects_and_trims_stored_versions(server, api, monkeypatch):
     assert run(server, "--dry-run") == (1, f"{NAME}: 5 objects, stored as v1beta1, v1, to be stored as v1\n", "")
     assert run(server) == (0, f"{NAME}: 5 objects written; now stored only as v1\n", "")
     assert run(server) == (0, "nothing to migrate\n", "")
-    assert run(server, "--dry-run", NAME) == (0, f"{NAME}: nothing to migrate\n", "")
+    assert run(server, "--dry-run") == (0, "nothing to migrate\n", "")
+    expected = f"{NAME}: 5 objects would be written; storedVersions already has only v1\n"
+    assert run(server, "--dry-run", NAME) == (0, expected, "")
     assert run(server, NAME) == (0, f"{NAME}: 5 objects written; now stored only as v1\n", "")
     stored = api.call("GET", f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}")
     assert stored["status"]["storedVersions"] == ["v1"]

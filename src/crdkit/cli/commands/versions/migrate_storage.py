@@ -125,7 +125,9 @@ def _migrate(client: Client, migration: Migration, *, dry_run: bool, force: bool
         if dry_run:
             count = sum(bool(reference.other_versions) for reference in objects)
             if not (count or crds.needs_migration(crd)):
-                reporting.echo(f"{name}: nothing to migrate")
+                # A named CRD is rewritten in any case, since another tool may have trimmed storedVersions too early.
+                total = counted(len(objects), "object")
+                reporting.echo(f"{name}: {total} would be written; storedVersions already has only {target}")
                 return True
             stored = ", ".join(crd["status"]["storedVersions"])
             reporting.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {target}")
