@@ -168,18 +168,24 @@ class BaselineFiles:
     read: Path | None
     write: Path | None
 
-    def load(self, findings: Sequence[Finding]) -> baseline.Baseline | None:
-        """Return the baseline, if there is one, after writing a new one with some findings if that was requested."""
+    def load(
+        self, findings: Sequence[Finding], is_kept: Callable[[baseline.BaselineEntry], bool] | None = None
+    ) -> baseline.Baseline | None:
+        """Return the baseline, if there is one, after writing a new one with some findings if that was requested.
+
+        ``is_kept`` selects the entries of the earlier file that the new one has too.
+        """
         path = self.write or self.read
         if path is None:
             return None
         try:
             if files.has_link(path) and streams.named_descriptor(path) is None:
                 files.Checkout.around(path).check(path)
-            data = baseline.encode(findings) if self.write else documents.read_bytes(str(path))
-            if self.write:
-                baseline.check_replaceable(path)
-                own_files.write_output(path, data, own_files.ANY, own_files.PUBLIC)
+            if not self.write:
+                return baseline.Baseline(documents.read_bytes(str(path)))
+            baseline.check_replaceable(path)
+            data = baseline.encode(findings, baseline.kept_entries(path, is_kept) if is_kept else ())
+            own_files.write_output(path, data, own_files.ANY, own_files.PUBLIC)
             return baseline.Baseline(data)
         except OSError as error:
             fail(f"{path}: {error.strerror}")

@@ -102,6 +102,32 @@ def test_an_accepted_difference_is_gone_only_if_its_history_was_tried() -> None:
     assert explore("--baseline", [OTHER_APPLIED], only=[OTHER_APPLIED.history.id]).stdout == ""
 
 
+@pytest.mark.parametrize("fewer", [{"only": [OTHER_APPLIED.history.id]}, {"untried": [IGNORED]}], ids=["only", "time"])
+def test_a_new_baseline_keeps_the_entries_of_histories_that_were_not_tried(fewer: dict) -> None:
+    explore("--write-baseline", [IGNORED, OTHER_IGNORED] * 2)
+    explore("--write-baseline", [OTHER_APPLIED], **fewer)
+    same = explore("--baseline", [IGNORED, IGNORED, OTHER_APPLIED])
+    assert (same.exit_code, same.stdout) == (0, "")
+    assert explore("--baseline", [IGNORED, OTHER_IGNORED] * 2).exit_code == 1
+
+
+def test_an_unfinished_history_stays_in_the_baseline_until_it_is_tried() -> None:
+    explore("--write-baseline", [APPLIED], untried=[OTHER_IGNORED])
+    content = Path("known.json").read_text()
+    explore("--write-baseline", [APPLIED], only=[APPLIED.history.id])
+    assert Path("known.json").read_text() == content
+    explore("--write-baseline", [APPLIED, OTHER_APPLIED])
+    assert OTHER_APPLIED.history.id not in Path("known.json").read_text()
+
+
+def test_a_baseline_whose_entries_cannot_be_read_is_not_replaced() -> None:
+    explore("--write-baseline", [IGNORED, IGNORED])
+    content = Path("known.json").read_text()[:-5]
+    Path("known.json").write_text(content)
+    result = explore("--write-baseline", [OTHER_APPLIED], only=[OTHER_APPLIED.history.id])
+    assert (result.exit_code, Path("known.json").read_text()) == (2, content)
+
+
 def test_an_accepted_panic_hides_no_other() -> None:
     explore("--write-baseline", [APPLIED], log="12:00:01 Observed a panic: nil map")
     assert explore("--baseline", [APPLIED], log="13:30:02 Observed a panic: nil map").exit_code == 0

@@ -4,7 +4,7 @@ import json
 import os
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -92,8 +92,11 @@ class Baseline:
         return next((key for key in (exact, exact._replace(subject=_ANY_OBJECT)) if key in self._entries), None)
 
 
-def encode(findings: Iterable[Finding]) -> bytes:
-    """Return a baseline that accepts ``findings``, sorted so that it changes little from one run to the next."""
+def encode(findings: Iterable[Finding], kept: Iterable[JsonObject] = ()) -> bytes:
+    """Return a baseline that accepts ``findings``, sorted so that it changes little from one run to the next.
+
+    It also has each of the `kept_entries` that those do not repeat.
+    """
     entries = []
     causes: dict[int, list[Finding]] = defaultdict(list)
     for finding in findings:
@@ -104,8 +107,21 @@ def encode(findings: Iterable[Finding]) -> bytes:
     for members in causes.values():
         keys = {key for member in members for key in member.covers}
         entries.append(_entry(members[0]) | {"covers": sorted(keys)})
+    found = set(map(_identity, entries))
+    entries += [entry for entry in kept if _identity(entry) not in found]
     content = {"format": FORMAT, "version": VERSION, "findings": sorted(entries, key=_identity)}
     return json.dumps(content, indent=2).encode() + b"\n"
+
+
+def kept_entries(path: Path, is_kept: Callable[[BaselineEntry], bool]) -> list[JsonObject]:
+    """Return some entries of the baseline that is about to be replaced. Raises `OSError` or `ValueError`."""
+    if path.is_symlink() or not path.is_file() or not (data := path.read_bytes()):
+        return []
+    try:
+        entries = map(_without_places, _parse(data)["findings"])
+        return [entry for entry in entries if is_kept(_identity(entry))]
+    except (KeyError, TypeError, AttributeError) as error:
+        raise ValueError("its entries cannot be read, and would be lost; correct the file, or delete it") from error
 
 
 def check_replaceable(path: Path) -> None:

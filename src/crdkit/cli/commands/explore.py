@@ -15,7 +15,7 @@ import click
 from crdkit.apimachinery.meta.paths import MalformedPath
 from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.checkers.report import formats
-from crdkit.checkers.report.baseline import check_replaceable
+from crdkit.checkers.report.baseline import check_replaceable, kept_entries
 from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.cli import inputs, options, reporting
 from crdkit.explore.transcripts import CHECKS
@@ -142,6 +142,7 @@ def _check_baseline_path(path: Path) -> None:
         reporting.fail(f"{path}: No such file or directory")
     try:
         check_replaceable(path)
+        kept_entries(path, lambda _: True)
     except (OSError, ValueError) as error:
         reporting.fail(f"{path}: {getattr(error, 'strerror', error)}")
 

@@ -94,6 +94,14 @@ class Accepted:
         return sorted(_describe(entry) for entry in unused if _is_tried(entry, unfinished, self._exploration))
 
 
+def is_untested(entry: BaselineEntry, results: Sequence[Result], exploration: Exploration) -> bool:
+    """Return whether an exploration has left out a history that an entry of an earlier baseline is about."""
+    if _SEPARATOR in entry.message:
+        return not _is_tried(entry, [result.history.id for result in results if result.incomplete], exploration)
+    # The entry says that a history was not finished. If that history was selected again, it gets a new entry or none.
+    return not _is_selected(entry.subject, exploration)
+
+
 def _symptom(entry: BaselineEntry) -> tuple[str, ...]:
     """Return an entry without the name of its object, its history and its step, as `Difference.symptom` does."""
     return entry.subject.split()[0], entry.severity, entry.rule, entry.field, entry.message.partition(_SIGNATURE)[2]
@@ -109,8 +117,11 @@ def _is_tried(entry: BaselineEntry, unfinished: Iterable[str], exploration: Expl
         return False
     if scope == "reference":
         return True
-    is_selected = not exploration.only or any(selects(selector, scope) for selector in exploration.only)
-    return is_selected and not any(selects(scope, history_id) for history_id in unfinished)
+    return _is_selected(scope, exploration) and not any(selects(scope, history_id) for history_id in unfinished)
+
+
+def _is_selected(scope: str, exploration: Exploration) -> bool:
+    return not exploration.only or any(selects(selector, scope) for selector in exploration.only)
 
 
 def _describe(entry: BaselineEntry) -> str:

@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.trace.secrets import redactor_for_process
-from crdkit.checkers.report.baseline import Baseline
+from crdkit.checkers.report.baseline import Baseline, BaselineEntry
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.explore.report import baseline, evidence, groups, sections
@@ -43,7 +43,7 @@ _WHY: Final = (
 _FIX: Final = "Replay the history. Then change the operator, or accept the finding with --write-baseline."
 UNCHECKED: Final = (Status.UNCONFIRMED, Status.INCONCLUSIVE, Status.NOT_TRIED)
 
-LoadBaseline = Callable[[Sequence[Finding]], Baseline | None]
+LoadBaseline = Callable[[Sequence[Finding], Callable[[BaselineEntry], bool]], Baseline | None]
 """Returns the user's baseline, if there is one. A new baseline gets the given entries."""
 
 
@@ -201,7 +201,8 @@ class ExplorationReport:
 
     def _apply_baseline(self, load_baseline: LoadBaseline) -> None:
         """Remove what the baseline accepts, and note which of its entries are gone and which histories it lacks."""
-        known = load_baseline([*baseline.entries(self.results, self.exploration), *self.unchecked_errors])
+        found = [*baseline.entries(self.results, self.exploration), *self.unchecked_errors]
+        known = load_baseline(found, self._is_untested)
         if known is None:
             return
         accepted = baseline.Accepted(known, self.exploration)
@@ -214,6 +215,10 @@ class ExplorationReport:
         still_unchecked = self._coverage().unchecked_errors()
         errors = [error for error in self.unchecked_errors if not known.accepts(error)]
         self.unchecked_errors = [error for error in errors if error in still_unchecked]
+
+    def _is_untested(self, entry: BaselineEntry) -> bool:
+        """Return whether this exploration cannot show that an entry is outdated, so that a new baseline keeps it."""
+        return self.reference.is_broken or baseline.is_untested(entry, self.results, self.exploration)
 
     def _subject(self, name: str, number: int = 0) -> Subject:
         return Subject(self.exploration.file, number, name)
