@@ -207,7 +207,7 @@ class TestReleaseOfHelm3:
         self, installer: Path, each_helm: Path, apiserver: Server
     ) -> None:
         prepare(CASES["scale"], installer)
-        apiserver.faults.fail(403, verb="list", kind="Secret")
+        apiserver.faults.fail(403, verb="list", kind="Secret", times=None)
         report = validate("chart", "--against=cluster:")
         assert report["errors"] == []
         assert "the Secret in which Helm records" in report["reasons"]["chart/templates/a.yaml"]
@@ -339,10 +339,38 @@ def test_a_policy_cannot_print_the_record_of_a_release(each_helm: Path) -> None:
     assert ("printed" in output, "no params found" in output) == (False, True)
 
 
-def test_missing_release_name_gets_a_hint(each_helm: Path) -> None:
-    write_chart([config_map("{{ .Release.Name }}-a")])
-    assert "--name-template" in validate("chart", "--against=cluster:")["hints"][0]
-    assert "hints" not in validate("chart", "--against=cluster:", "--helm-option=--name-template=web")
+def settings_of_release(value: str) -> Manifest:
+    return config_map("{{ .Release.Name }}-a", a=value) | {"immutable": True}
+
+
+@pytest.mark.parametrize("flags", [[], ["--namespace=shop", "--create-namespace"]])
+def test_chart_is_rendered_as_its_installed_release(each_helm: Path, flags: list[str]) -> None:
+    prepare(Case([settings_of_release("1")], [], [settings_of_release("2")]), each_helm, *flags)
+    assert "as an upgrade of the release" in crdkit("validate", "chart", "--against=cluster:").stderr
+    assert_agreement(each_helm, "immutable", flags=flags)
+    write_chart([settings_of_release("1")])
+    assert_agreement(each_helm, "", flags=flags)
+
+
+def test_one_of_several_releases_must_be_chosen(each_helm: Path) -> None:
+    write_chart([settings_of_release("1")])
+    for name in ("shop", "blog"):
+        deploy(each_helm, f"--namespace={name}", "--create-namespace").check_returncode()
+    write_chart([settings_of_release("2")])
+    result = crdkit("validate", "chart", "--against=cluster:")
+    assert (result.exit_code, "several releases of this chart (blog/web" in result.stdout) == (1, True)
+    assert "immutable" in crdkit("validate", "chart", "--against=cluster:", "--helm-option=--namespace=shop").stdout
+    assert validate("chart", "--against=cluster:", "--helm-option=--name-template=new")["findings"] == []
+
+
+@pytest.mark.parametrize("against", ["--against=cluster:", "--against=exported.yaml"])
+def test_object_of_an_unknown_release_is_checked_in_part(each_helm: Path, against: str) -> None:
+    write_chart([settings_of_release("1")])
+    write({"exported.yaml": owned_by("web")})
+    report = validate("chart", against)
+    assert list(report["reasons"].values()) == ["not compared: the name of its release is not known"]
+    assert "--name-template" in report["hints"][0]
+    assert "hints" not in validate("chart", against, "--helm-option=--name-template=web")
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,7 @@
 """The options that control how manifests are read, and the configuration file that can set them."""
 
 import enum
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -77,6 +77,8 @@ class ReadOptions:
 
     If this is None, charts see the APIs that ``kube`` serves, and those of the known CRDs.
     """
+    release_flags: Callable[[str], Sequence[str]] | None = field(default=None, compare=False)
+    """Returns the flags for Helm that select the installed release of a chart, given its name. Raises `NoInput`."""
     is_base: bool = False
     """Whether the input is the old side of a comparison, which may lack the paths and files that the change adds."""
     tolerates_failed_builds: bool = False

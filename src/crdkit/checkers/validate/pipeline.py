@@ -18,7 +18,8 @@ from crdkit.checkers.manifests.find.files import without_revision
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.manifests.parse.documents import Document, DocumentError, Input
-from crdkit.checkers.manifests.parse.identity import display_name, group_kind, object_key
+from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE, display_name, group_kind, object_key
+from crdkit.checkers.manifests.render.helm.flags import namespace_in
 from crdkit.checkers.manifests.render.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
@@ -26,6 +27,7 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import releases, validator, versions
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.live.connection import LiveCluster
+from crdkit.checkers.validate.live.installed import InstalledReleases
 from crdkit.checkers.validate.live.state import ClusterState
 from crdkit.checkers.validate.settings import Settings
 
@@ -62,6 +64,8 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
         )
         _add_uncompared(report, existing, current, fail_on_unchecked=options.fail_on_unchecked)
         _add_unrendered(report, current)
+        if options.clusters or _has_releases(existing):
+            _add_unnamed_releases(report, current)
         report.add_release(kube)
         if not options.fail_on_unchecked:
             report.findings += current.warnings
@@ -74,7 +78,7 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
 
 
 def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
-    """Return the options with a cluster's APIs, and with its version and Helm's default namespace for charts."""
+    """Return the options with a cluster's APIs, and with its version, namespace and releases for charts."""
     namespace = os.environ.get("HELM_NAMESPACE") or cluster.client.namespace
     defaults = [f"--namespace={namespace}"] if namespace else []
     reading = options.reading
@@ -84,6 +88,11 @@ def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
         options = replace(options, kube_versions=[kube])
         reading = replace(reading, served_apis=cluster.apis(kube))
     helm_option = (*defaults, *reading.helm_option)
+    if not releases.is_named(helm_option):
+        # Many contexts name the namespace "default" although nobody has chosen it.
+        chosen = namespace_in(reading.helm_option) or ("" if namespace == DEFAULT_NAMESPACE else namespace)
+        installed = InstalledReleases(cluster, chosen, reading.notices)
+        reading = replace(reading, release_flags=installed.flags_for)
     settings = replace(options.settings, helm_option=helm_option)
     return replace(options, reading=replace(reading, helm_option=helm_option), settings=settings)
 
@@ -186,14 +195,26 @@ def _add_unrendered(report: Report, manifests: Manifests) -> None:
         report.add_partial(subjects.get((file, name), Subject(file, -1, name, line)), cause)
 
 
+def _has_releases(existing: Manifests) -> bool:
+    """Return whether some objects were exported from a cluster in which Helm has installed them."""
+    return any(releases.key_of(document.value) for document in documents.objects(existing.inputs))
+
+
+def _add_unnamed_releases(report: Report, manifests: Manifests) -> None:
+    """Count the objects whose names have Helm's placeholder as checked only in part, since they may exist."""
+    for subject in report.checked:
+        document = manifests.inputs[subject.number].document
+        assert isinstance(document, Document)
+        if document.template and releases.DEFAULT_NAME in object_key(document.value).name:
+            report.add_partial(subject, Unchecked(Reason.NOT_COMPARED, "the name of its release is not known"))
+            report.add_hint("To find the existing objects of a release, add: --helm-option=--name-template=RELEASE")
+
+
 def _hints(options: Options, manifests: Manifests) -> Iterator[str]:
     """Yield advice on the options that are missing or have no effect."""
     if any(entry.cause.reason is Reason.NEEDS_REMOTE for entry in manifests.unrendered):
         yield "To fetch the charts and bases that are not in the checkout, add: --allow-remote"
     yield from manifests.hints
-    rendered = (document.value for document in documents.objects(manifests.inputs) if document.template)
-    if options.clusters and any(releases.DEFAULT_NAME in object_key(manifest).name for manifest in rendered):
-        yield "To find the objects of a release in the cluster, add: --helm-option=--name-template=RELEASE"
     kinds = {group_kind(document.value) for document in documents.objects(manifests.inputs)}
     names = {name.lower(): name for kind in sorted(kinds) for name in (kind.kind, str(kind))}
     for ignored in options.settings.ignore_kinds:

@@ -105,6 +105,18 @@ def key_of(live: JsonObject) -> ReleaseKey | None:
     return key if all(key) else None
 
 
+def is_named(helm_option: Sequence[str]) -> bool:
+    """Return whether some flags for ``helm template`` decide the name of the release."""
+    return any(flag.partition("=")[0] in ("--name-template", "--generate-name", "-g") for flag in helm_option)
+
+
+def flags_of(document: Document, helm_option: Sequence[str]) -> Sequence[str]:
+    """Return ``helm_option`` for `find`, with the namespace in which an object's release was found in the cluster."""
+    if document.release_namespace in ("", DEFAULT_NAMESPACE):
+        return helm_option
+    return (*helm_option, f"--namespace={document.release_namespace}")
+
+
 def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option: Sequence[str]) -> Release:
     """Return the release of a chart, given the ``live`` versions of its objects and all ``exported`` objects.
 
@@ -136,10 +148,13 @@ def _current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonOb
         is_usable = is_record(obj) and labels.get("status") in ("deployed", "failed")
         if is_usable and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
             secrets[labels["status"] == "deployed", string_at(labels, "version").zfill(20)] = obj
-    if not secrets:
-        return None
+    return decode(secrets[max(secrets)]) if secrets else None
+
+
+def decode(secret: JsonObject) -> JsonObject | None:
+    """Return the revision that Helm has recorded in a Secret, or None if that is malformed."""
     try:
-        compressed = base64.b64decode(base64.b64decode(string_at(secrets[max(secrets)], "data", "release")))
+        compressed = base64.b64decode(base64.b64decode(string_at(secret, "data", "release")))
         decompressor = zlib.decompressobj(16 + zlib.MAX_WBITS)  # The 16 selects the gzip format.
         return mapping_at(json.decode(decompressor.decompress(compressed, documents.MAX_BYTES)))
     except ValueError, zlib.error:

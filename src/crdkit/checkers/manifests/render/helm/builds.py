@@ -105,11 +105,13 @@ def _release(tree: Tree, chart: Chart, value_set: ValueSet, tool: Tool) -> Relea
         other_values = list(filter(None, (alternatives.unset_in(defaults, values) for values in other_values)))
     given = flags.separate(tree.options.helm_option)
     given_values = [value_files.parse(value_files.named_file(tree, name), name) for name in given.value_files]
+    release_flags = tree.options.release_flags
+    installed = release_flags(string_at(chart.metadata, "name")) if release_flags else ()
     return Release(
         chart=chart,
         tool=tool,
         values=[*value_files.read(tree, chart, paths), *given_values],
-        flags=["--include-crds", *given.others],
+        flags=["--include-crds", *given.others, *installed],
         file_parameters={key: value_files.named_file(tree, name) for key, name in given.file_parameters.items()},
         may_need_values=value_set.is_guess,
         other_values=other_values,
