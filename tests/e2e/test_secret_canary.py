@@ -155,8 +155,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def assert_hidden(output: str) -> None:
-    # The private cache of renderings has Helm's output as it is.
-    files = [path for path in Path("../out").rglob("*") if path.is_file() and path.parent.name != "results"]
+    files = [path for path in Path("../out").rglob("*") if path.is_file()]
     written = [path.read_text(errors="replace") for path in files]
     lines = "\n".join([output, *written]).splitlines()
     assert any("(hidden" in line for line in lines), output

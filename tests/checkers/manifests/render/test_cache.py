@@ -156,11 +156,29 @@ def test_the_file_of_a_flag_is_an_input() -> None:
         assert deployed(helm_option=("--values=../values.yaml",))[0]["spec"]["ports"][0]["port"] == port
 
 
-def test_a_damaged_entry_is_replaced() -> None:
+@pytest.mark.slow
+@needs_helm
+def test_a_rendered_secret_is_cached_but_cannot_be_read_from_the_cache(runs: list[str]) -> None:
+    template = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\nstringData: {a: '{{ repeat 2000 \"hunter2\" }}'}"
+    write(chart(template=template))
+    for _ in range(2):
+        (secret,) = documents.objects(load().inputs)
+        assert (secret.value["stringData"]["a"][:7], runs) == ("hunter2", ["helm template"])
+    assert not any(b"hunter2" in path.read_bytes() for path in Cache().root.rglob("*") if path.is_file())
+
+
+def test_the_name_of_an_entry_is_not_its_secret() -> None:
+    entry = Cache().entry(b"key")
+    entry.write(Rendered(b"a"))
+    assert entry._replace(secret=bytes.fromhex(entry.path.name)).read() is None
+
+
+@pytest.mark.parametrize("size", [0, 5, 20, -1])
+def test_a_damaged_entry_is_replaced(size: int) -> None:
     cache = Cache()
     stored_or(cache.entry(b"key"), Rendered(b"first"))
-    entry = cache.path("results", b"key")
-    entry.write_bytes(entry.read_bytes()[:-1])
+    entry = cache.entry(b"key").path
+    entry.write_bytes(entry.read_bytes()[:size])
     assert stored_or(cache.entry(b"key"), Rendered(b"second")) == Rendered(b"second")
     assert stored_or(cache.entry(b"key"), Rendered(b"third")) == Rendered(b"second")
 
@@ -223,7 +241,7 @@ def poison(monkeypatch: pytest.MonkeyPatch) -> Path:
     stored_or(cache.entry(b"key"), Rendered(b"forged"))
     cache.root.chmod(0o755)
     assert stored_or(Cache().entry(b"key"), Rendered(b"true")) == Rendered(b"forged")
-    return cache.path("results", b"key")
+    return cache.entry(b"key").path
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="the cache's place depends on the system")
@@ -262,8 +280,7 @@ def test_outside_validation_only_crds_are_stored() -> None:
         [item.value for item in documents.objects(loading.load(["all.yaml"], ReadOptions()).inputs)] for _ in "ab"
     )
     assert first == second == [crd, secret] * 2
-    (stored,) = [path.read_bytes() for path in (Cache().root / "results").iterdir() if path.name != "last-cleanup"]
-    assert b"hunter2" not in stored
+    assert len([path for path in (Cache().root / "results").iterdir() if path.name != "last-cleanup"]) == 1
 
 
 def test_the_least_recently_used_results_go_when_the_cache_is_full(monkeypatch: pytest.MonkeyPatch) -> None:

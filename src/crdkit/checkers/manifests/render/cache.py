@@ -26,6 +26,7 @@ MAX_RESULT_BYTES: Final = 512 << 20
 _CLEANUP_SECONDS: Final = 60
 _UNUSED_SECONDS: Final = 14 * _DAY_SECONDS
 """How long a rendering is kept after its last use."""
+_NONCE_BYTES: Final = 12
 
 
 class Rendered(NamedTuple):
@@ -36,15 +37,20 @@ class Rendered(NamedTuple):
 
 
 class CacheEntry(NamedTuple):
-    """The file for one result. It has a checksum on its first line, then 1 for a failure or 0, and then the output."""
+    """The file for one result: 1 for a failure or 0, and then the output, encrypted with the ``secret``.
+
+    A result can contain Secrets, and the cache outlives their files and is often uploaded to a CI system. The secret is
+    derived from the inputs and stored nowhere, so only someone who could compute the result can read it.
+    """
 
     path: Path
+    secret: bytes
 
     def read(self) -> Rendered | None:
         """Return the stored result, or None if it is missing, damaged, or a failure that is older than a day."""
         with contextlib.suppress(OSError):
-            checksum, _, content = self.path.read_bytes().partition(b"\n")
-            if checksum != _checksum(content):
+            content = _decrypt(self.secret, self.path.read_bytes())
+            if content is None:
                 return None
             if not content.startswith(b"1"):
                 self.path.touch()
@@ -57,7 +63,7 @@ class CacheEntry(NamedTuple):
         """Store and return a result. A failure that quotes a system error, such as a full disk, is not stored."""
         if not (result.has_failed and _quotes_system_error(result.output)):
             content = b"%d%b" % (result.has_failed, result.output)
-            _write(self.path, _checksum(content) + b"\n" + content)
+            _write(self.path, _encrypt(self.secret, content))
             _remove_unused(self.path.parent)
         return result
 
@@ -75,21 +81,18 @@ class Cache:
 
     def path(self, section: str, *key: bytes) -> Path:
         """Return the path for a key in the subdirectory ``section``, and create that subdirectory."""
-        digest = hashlib.sha256()
-        for part in key:
-            digest.update(b"%d:" % len(part))
-            digest.update(part)
         _make_directory(self.root / section)
-        return self.root / section / digest.hexdigest()
+        return self.root / section / _digest(*key).hex()
 
     def entry(self, *key: bytes) -> CacheEntry:
         """Return the entry for a result. ``key`` must include every input that the result depends on."""
-        return CacheEntry(self.path("results", *key))
+        secret = _digest(b"secret", *key)
+        return CacheEntry(self.path("results", secret), secret)
 
     def read_yaml(self, text: bytes, *, only_crds: bool = False) -> documents.ParsedYaml:
         """Parse a document as `documents.read_yaml` does. A large one, such as a CRD, is parsed only once.
 
-        With ``only_crds``, no other document is stored, since it could be a Secret.
+        With ``only_crds``, no other document is stored.
         """
         if len(text) < MIN_YAML_BYTES:
             return documents.read_yaml(text)
@@ -166,7 +169,7 @@ def _is_in_checkout(directory: Path, checkouts: Iterable[Path]) -> bool:
 
 
 def _make_directory(path: Path) -> bool:
-    """Create a directory and return whether it is writable. It is private, since renderings contain Secrets."""
+    """Create a directory and return whether it is writable. It is private, since a download may need a login."""
     try:
         for directory in (*reversed(path.parents), path):  # With parents=True, the umask would decide their modes.
             if not directory.is_dir():
@@ -186,8 +189,32 @@ def _temporary_directory() -> tempfile.TemporaryDirectory[str]:
     return directory
 
 
-def _checksum(content: bytes) -> bytes:
-    return hashlib.sha256(content).hexdigest().encode()
+def _digest(*parts: bytes) -> bytes:
+    digest = hashlib.sha256()
+    for part in parts:
+        digest.update(b"%d:" % len(part))
+        digest.update(part)
+    return digest.digest()
+
+
+def _encrypt(secret: bytes, content: bytes) -> bytes:
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM  # noqa: PLC0415 (start-up time)
+
+    nonce = os.urandom(_NONCE_BYTES)  # A chart with random values renders differently from the same inputs.
+    return nonce + AESGCM(secret).encrypt(nonce, content, None)
+
+
+def _decrypt(secret: bytes, stored: bytes) -> bytes | None:
+    """Return the content that `_encrypt` was given, or None if its result has been damaged."""
+    from cryptography.exceptions import InvalidTag  # noqa: PLC0415 (start-up time)
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM  # noqa: PLC0415 (start-up time)
+
+    if len(stored) < _NONCE_BYTES:
+        return None
+    try:
+        return AESGCM(secret).decrypt(stored[:_NONCE_BYTES], stored[_NONCE_BYTES:], None)
+    except InvalidTag:
+        return None
 
 
 def _age(path: Path) -> float:
