@@ -66,6 +66,13 @@ def test_crds_from_a_url(url: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert "larger than 9 bytes" in crdkit("validate", f"{url}/bad.yaml").stderr
 
 
+def test_variables_are_substituted_in_a_url(url: str) -> None:
+    Path("variable.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: '${NAME}'}}")
+    result = crdkit("validate", f"{url}/variable.yaml", "--substitute=NAME=Upper")
+    assert 'Invalid value: "Upper"' in result.stdout
+    assert "has no effect" not in result.stderr
+
+
 @pytest.mark.slow
 def test_crds_from_a_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     with Server() as server:

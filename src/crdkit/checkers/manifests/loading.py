@@ -38,6 +38,8 @@ def load(
     for location in locations:
         if sources.is_remote(location):
             inputs = sources.read_source(location)
+            if not location.startswith(sources.CLUSTER):  # Live objects are already as they were deployed.
+                inputs = accounting.substituted(inputs, options)
             parts.append(Manifests(inputs, used=[location], unrendered=other_tools.unrendered(inputs)))
         elif git.is_revision_path(location):
             revisions.setdefault(location.partition(":")[0], []).append(location)

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from crdkit.checkers.manifests.find import files, submodules
+from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.parse import variables
 from crdkit.checkers.manifests.parse.documents import DocumentError, Input
 from crdkit.checkers.manifests.render import other_tools, plain
@@ -22,15 +23,21 @@ def account(tree: Tree, results: Sequence[BuildResult]) -> Manifests:
     ``--substitute`` is applied here, except to the objects of charts.
     """
     inputs = _without_repeated_errors([item for result in results for item in result.inputs])
-    if tree.options.variables:
-        if not variables.names_in(inputs).isdisjoint(tree.options.variables):
-            tree.options.used.add("substitute")
-        inputs = variables.substitute_all(inputs, tree.options.variables)
+    inputs = substituted(inputs, tree.options)
     used, skipped = _used_and_skipped(tree)
     unrendered = list(dict.fromkeys(_unrendered(tree, results, inputs)))
     charts = [result.build.chart for result in results if result.build.chart and not result.has_failed]
     has_charts = any(result.build.chart_files for result in results)
     return Manifests(inputs, used, skipped, unrendered, charts, depends_on_version=has_charts)
+
+
+def substituted(inputs: list[Input], options: ReadOptions) -> list[Input]:
+    """Return the inputs with the values of ``--substitute``, and record whether one of those has applied."""
+    if not options.variables:
+        return inputs
+    if not variables.names_in(inputs).isdisjoint(options.variables):
+        options.used.add("substitute")
+    return variables.substitute_all(inputs, options.variables)
 
 
 def _used_and_skipped(tree: Tree) -> tuple[list[str], dict[str, Unchecked]]:
