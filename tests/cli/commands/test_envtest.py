@@ -1,5 +1,6 @@
 """The ``crdkit envtest`` command."""
 
+import os
 import signal
 import subprocess
 import sys
@@ -175,3 +176,15 @@ def test_a_signal_stops_the_command_and_its_servers() -> None:
         process.terminate()
         assert process.wait(TIMEOUT) == 128 + signal.SIGTERM
     wait_until(lambda: not is_listening(port))
+
+
+@pytest.mark.slow
+def test_killing_the_whole_process_group_leaves_no_traces(tmp_path: Path) -> None:
+    (temporary := tmp_path / "tmp").mkdir()
+    command = [*ENVTEST, "--", "sh", "-c", 'echo hunter2 > "$KUBEBUILDER_ASSETS/1.trace"; exec sleep 60']
+    with subprocess.Popen(command, env=os.environ | {"TMPDIR": str(temporary)}, start_new_session=True) as process:
+        try:
+            (part,) = wait_until(lambda: list(temporary.glob("*/1.trace")))
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
+    wait_until(lambda: not part.parent.exists())

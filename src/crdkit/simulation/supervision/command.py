@@ -7,7 +7,8 @@ import os
 import signal
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
+import tempfile
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Self
 
@@ -88,6 +89,15 @@ class Command:
 
     def __exit__(self, *exception: object) -> None:
         self.stop()
+
+
+@contextlib.contextmanager
+def guarded_directory(prefix: str) -> Iterator[Path]:
+    """Provide a private temporary directory that is deleted even if crdkit is killed with its whole process group."""
+    directory = tempfile.TemporaryDirectory(prefix=prefix)
+    path = Path(directory.name)
+    with Command((), os.environ, temporary=path, is_detached=True), directory:
+        yield path
 
 
 async def run_in_foreground(

@@ -28,7 +28,8 @@ _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 def main(settings: str, *arguments: str) -> int:
     """Run the program until it exits or crdkit asks to stop it, and return its exit status.
 
-    ``settings`` is a JSON array: the descriptor of the pipe, and three arguments of `Command`.
+    ``settings`` is a JSON array: the descriptor of the pipe, and three arguments of `Command`. Without a program, the
+    reaper only waits to delete the temporary directory if crdkit dies.
     """
     lifeline, temporary, kubeconfig, network_of = json.loads(settings)
     os.set_inheritable(lifeline, False)
@@ -38,6 +39,10 @@ def main(settings: str, *arguments: str) -> int:
     for number in (signal.SIGCHLD, signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
         if number == signal.SIGCHLD or signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, lambda *_: None)  # The program would inherit SIG_IGN.
+    if not arguments:
+        if not os.read(lifeline, 1):
+            _remove(temporary)
+        return 0
     with contextlib.ExitStack() as stack:
         try:
             if network_of:  # This comes first, because it is impossible from another user namespace.

@@ -7,13 +7,12 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final, TextIO
 
-from crdkit.simulation.supervision.command import Command, forwarded_signals
+from crdkit.simulation.supervision.command import Command, forwarded_signals, guarded_directory
 from crdkit.simulation.supervision.user_clusters import python_site_variables
 from crdkit.testing.envtest import advice, parts
 from crdkit.testing.envtest.assets import Assets, environment
@@ -44,8 +43,8 @@ def run(
     for the user. The traces of all servers are joined in ``trace_file``, or after a failure in the cache directory.
     The user's own clusters are hidden from the command.
     """
-    with tempfile.TemporaryDirectory(prefix="crdkit-envtest-") as temporary, contextlib.ExitStack() as stack:
-        directory = Path(temporary)
+    # The servers' traces are written there with their Secrets, which are hidden only when they are joined.
+    with guarded_directory("crdkit-envtest-") as directory, contextlib.ExitStack() as stack:
         assets.write(directory, directory / "log")
         log = _RunLog(stack.enter_context((directory / "log").open("w+", encoding="utf-8", errors="replace")), report)
         # Go's test cache misses the variables that TestMain reads, and would replay results from another server.
