@@ -5,8 +5,10 @@ import json
 import socket
 import subprocess
 import sys
+from base64 import b64encode
 from pathlib import Path
 
+import httpx2
 import pytest
 from click.testing import CliRunner
 
@@ -63,6 +65,24 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
             f"Error: the data directory {tmp_path / 'three' / 'store'} is in use by another process (pid "
         )
         assert crdkit("storage", "backup", str(tmp_path / "again"), "--data-dir", str(tmp_path / "three"))[0] == 0
+
+
+@pytest.mark.slow
+@needs_etcd
+def test_a_backup_that_lacks_an_object_fails_and_replaces_no_other(etcd: Etcd, tmp_path: Path) -> None:
+    flags = ("--etcd-endpoints", etcd.endpoint, "--etcd-prefix", "/damaged")
+    with server_process(tmp_path, "--http", *flags) as server:
+        assert namespaces(server)
+    assert crdkit("storage", "backup", str(tmp_path / "old"), *flags)[0] == 0
+    content = (tmp_path / "old").read_bytes()
+    pair = {"key": b64encode(b"/damaged/configmaps/default/a").decode(), "value": b64encode(b"\0").decode()}
+    httpx2.post(f"{etcd.endpoint}/v3/kv/put", json=pair, trust_env=False).raise_for_status()
+
+    code, message = crdkit("storage", "backup", str(tmp_path / "old"), *flags)
+    assert (code, "was not replaced" in message, (tmp_path / "old").read_bytes()) == (1, True, content)
+    code, message = crdkit("storage", "backup", str(tmp_path / "new"), *flags)
+    assert (code, "/damaged/configmaps/default/a" in message, "has only the others" in message) == (1, True, True)
+    assert crdkit("storage", "restore", str(tmp_path / "new"), "--data-dir", str(tmp_path / "restored"))[0] == 0
 
 
 def test_conflicting_options() -> None:

@@ -17,7 +17,7 @@ from crdkit.apiserver.storage.errors import Corrupted, StorageError
 from crdkit.apiserver.storage.lock import DirectoryLock
 from crdkit.apiserver.storage.orphans import orphan_dependents
 from crdkit.apiserver.storage.sqlite import connections, queries
-from crdkit.apiserver.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision
+from crdkit.apiserver.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision, SharedDriver
 from crdkit.system import SYSTEM, lookup, own_files
 
 REVISION_BUMP: Final = 1_000_000
@@ -37,6 +37,10 @@ Bytes 18 and 19 are 1 in a database without a write-ahead log, and so not in the
 
 class NotEmpty(StorageError):
     """The restore target has objects, and replacing them was not requested."""
+
+
+class Incomplete(StorageError):
+    """A backup has been written, but lacks some objects."""
 
 
 # Backup
@@ -71,12 +75,26 @@ def _copy(source: sqlite3.Connection, copy: sqlite3.Connection, file: Path) -> N
 
 
 async def back_up(driver: Driver, file: Path) -> int:
-    """Write a snapshot of any store to ``file`` and return the object count. Raises `StorageError`."""
+    """Write a snapshot of any store to ``file`` and return the object count. Raises `StorageError`.
+
+    It is an error if a value cannot be decoded. The other objects are then written only if that replaces nothing.
+    """
     page = await driver.read("")
     if not page.entries:  # A wrong prefix must not replace the last backup.
         raise StorageError("the store has no objects")
+    unreadable = len(driver.unreadable) if isinstance(driver, SharedDriver) else 0
+    problem = f"{unreadable} of {unreadable + len(page.entries)} objects cannot be read"
+    if unreadable and await asyncio.to_thread(_has_content, file):
+        raise StorageError(f"{problem}, so {file} was not replaced; to back up the others, name a new file")
     await asyncio.to_thread(_write, page.entries, page.revision, file, _BACKUP)
+    if unreadable:
+        raise Incomplete(f"{problem}, so the backup has only the others")
     return len(page.entries)
+
+
+def _has_content(file: Path) -> bool:
+    with connections.translated(file):
+        return file.exists() and file.stat().st_size > 0
 
 
 def _write(entries: list[Entry], newest: Revision, file: Path, signature: re.Pattern[bytes]) -> None:

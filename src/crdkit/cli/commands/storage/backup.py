@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apiserver.storage.backup import back_up, back_up_directory
+from crdkit.apiserver.storage.backup import Incomplete, back_up, back_up_directory
 from crdkit.apiserver.storage.errors import StorageError
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.stores import open_etcd
@@ -50,13 +50,21 @@ def _database_file(file: Path) -> Iterator[Path]:
         return
     with tempfile.TemporaryDirectory(prefix="crdkit-") as directory:
         database = Path(directory, "backup")
-        yield database
         try:
-            with database.open("rb") as source, closing(streams.Stream(file)) as stream:
-                while block := source.read(1024 * 1024):
-                    stream.write(block)
-        except OSError as error:
-            raise click.ClickException(f"{file}: {error.strerror}") from error
+            yield database
+        except Incomplete:
+            _send(database, file)
+            raise
+        _send(database, file)
+
+
+def _send(database: Path, file: Path) -> None:
+    try:
+        with database.open("rb") as source, closing(streams.Stream(file)) as stream:
+            while block := source.read(1024 * 1024):
+                stream.write(block)
+    except OSError as error:
+        raise click.ClickException(f"{file}: {error.strerror}") from error
 
 
 async def _back_up_etcd(etcd: EtcdSettings, file: Path, kube: KubeVersion) -> int:
