@@ -68,6 +68,26 @@ atexit.register(visit)
 def test_it():
     visit()
 """
+FORKS = """
+import multiprocessing, pytest
+from kubernetes import client, config
+from crdkit.testing import WrongCluster
+
+def visit():
+    config.load_kube_config("~/.kube/config")
+    with pytest.raises(WrongCluster):
+        client.CoreV1Api().list_node()
+
+def test_the_child_is_protected():
+    child = multiprocessing.get_context("fork").Process(target=visit)
+    child.start()
+    child.join()
+    assert child.exitcode == 0
+
+def test_and_so_is_its_parent(apiserver):
+    config.load_kube_config("~/.kube/config")
+    client.CoreV1Api().list_node()
+"""
 IDENTITIES = """
 import contextlib, os, subprocess
 from unittest import mock
@@ -345,6 +365,14 @@ def test_a_caller_of_pytest_gets_its_cluster_back(rights: Rights, decoy: Decoy, 
     (machine.project / "test_it.py").write_text("def test_it(apiserver): pass")
     script = "import os, pytest; assert not any(pytest.main(['-q']) for _ in 'ab'); os.system('cat ~/.kube/config')"
     assert decoy.url in machine.run([sys.executable, "-c", script]).stdout
+
+
+@pytest.mark.parametrize("rights", Rights)
+def test_a_forked_worker_does_not_end_the_protection(rights: Rights, decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, rights)
+    (machine.project / "test_it.py").write_text(FORKS)
+    process = machine.run(f"{PYTEST} -o crdkit_timeout=5")
+    assert (process.returncode, decoy.visits) == (0, []), process.stdout
 
 
 @pytest.mark.parametrize("rights", [Rights.ROOT, Rights.USER])

@@ -22,6 +22,8 @@ if TYPE_CHECKING:
     from crdkit.testing.server import Server
 
 _IS_PROTECTED: Final = pytest.StashKey[bool]()
+_UNTIL_EXIT: Final[list[ExitStack]] = []
+"""Keeps the protection alive. A worker of multiprocessing drops the exit handlers, and collecting it would end it."""
 _SCOPES: Final = ("session", "package", "module", "class", "function")
 _CHOICES: Final = pytest.StashKey[dict["pytest.FixtureDef[Any]", "Choice"]]()
 """The kubeconfig and the configurations of each fixture that outlasts a test."""
@@ -47,6 +49,7 @@ def protect(config: pytest.Config) -> None:
     config.stash[_IS_PROTECTED] = True
     if "PYTEST_XDIST_WORKER" in os.environ or not {"pytest", "py.test"}.isdisjoint(Path(sys.argv[0]).parts[-2:]):
         # A suite's threads and exit handlers outlast the session. A caller of pytest.main() gets its cluster back.
+        _UNTIL_EXIT.append(stack)
         atexit.register(_close_in, os.getpid(), stack)
     else:
         config.add_cleanup(stack.close)
