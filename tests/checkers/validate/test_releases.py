@@ -343,24 +343,31 @@ def settings_of_release(value: str) -> Manifest:
     return config_map("{{ .Release.Name }}-a", a=value) | {"immutable": True}
 
 
-@pytest.mark.parametrize("flags", [[], ["--namespace=shop", "--create-namespace"]])
-def test_chart_is_rendered_as_its_installed_release(each_helm: Path, flags: list[str]) -> None:
-    prepare(Case([settings_of_release("1")], [], [settings_of_release("2")]), each_helm, *flags)
+def test_chart_is_rendered_as_its_installed_release(each_helm: Path) -> None:
+    prepare(Case([settings_of_release("1")], [], [settings_of_release("2")]), each_helm)
     assert "as an upgrade of the release" in crdkit("validate", "chart", "--against=cluster:").stderr
-    assert_agreement(each_helm, "immutable", flags=flags)
+    assert_agreement(each_helm, "immutable")
     write_chart([settings_of_release("1")])
-    assert_agreement(each_helm, "", flags=flags)
+    assert_agreement(each_helm, "")
 
 
 def test_one_of_several_releases_must_be_chosen(each_helm: Path) -> None:
     write_chart([settings_of_release("1")])
     for name in ("shop", "blog"):
-        deploy(each_helm, f"--namespace={name}", "--create-namespace").check_returncode()
+        subprocess.run([each_helm, "install", name, "chart"], check=True, capture_output=True)
     write_chart([settings_of_release("2")])
     result = crdkit("validate", "chart", "--against=cluster:")
-    assert (result.exit_code, "several releases of this chart (blog/web" in result.stdout) == (1, True)
-    assert "immutable" in crdkit("validate", "chart", "--against=cluster:", "--helm-option=--namespace=shop").stdout
+    assert (result.exit_code, "several releases of this chart (blog" in result.stdout) == (1, True)
+    assert "immutable" in crdkit("validate", "chart", "--against=cluster:", "--helm-option=--name-template=shop").stdout
     assert validate("chart", "--against=cluster:", "--helm-option=--name-template=new")["findings"] == []
+
+
+def test_a_release_in_another_namespace_is_not_used(each_helm: Path) -> None:
+    prepare(
+        Case([settings_of_release("1")], [], [settings_of_release("2")]), each_helm, "-n=shop", "--create-namespace"
+    )
+    assert validate("chart", "--against=cluster:")["findings"] == []
+    assert "immutable" in crdkit("validate", "chart", "--against=cluster:", "--helm-option=--namespace=shop").stdout
 
 
 @pytest.mark.parametrize("against", ["--against=cluster:", "--against=exported.yaml"])

@@ -89,9 +89,7 @@ def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
         reading = replace(reading, served_apis=cluster.apis(kube))
     helm_option = (*defaults, *reading.helm_option)
     if not releases.is_named(helm_option):
-        # Many contexts name the namespace "default" although nobody has chosen it.
-        chosen = namespace_in(reading.helm_option) or ("" if namespace == DEFAULT_NAMESPACE else namespace)
-        installed = InstalledReleases(cluster, chosen, reading.notices)
+        installed = InstalledReleases(cluster, namespace_in(helm_option) or DEFAULT_NAMESPACE, reading.notices)
         reading = replace(reading, release_flags=installed.flags_for)
     settings = replace(options.settings, helm_option=helm_option)
     return replace(options, reading=replace(reading, helm_option=helm_option), settings=settings)

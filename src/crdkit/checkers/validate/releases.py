@@ -110,13 +110,6 @@ def is_named(helm_option: Sequence[str]) -> bool:
     return any(flag.partition("=")[0] in ("--name-template", "--generate-name", "-g") for flag in helm_option)
 
 
-def flags_of(document: Document, helm_option: Sequence[str]) -> Sequence[str]:
-    """Return ``helm_option`` for `find`, with the namespace in which an object's release was found in the cluster."""
-    if document.release_namespace in ("", DEFAULT_NAMESPACE):
-        return helm_option
-    return (*helm_option, f"--namespace={document.release_namespace}")
-
-
 def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option: Sequence[str]) -> Release:
     """Return the release of a chart, given the ``live`` versions of its objects and all ``exported`` objects.
 
