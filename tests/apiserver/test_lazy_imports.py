@@ -13,3 +13,10 @@ LAZY_MODULES = {"crdkit.cel.environment", "h11", "lightkube", "prometheus_client
 def test_import_loads_no_heavy_library(module):
     loaded = subprocess.check_output([sys.executable, "-c", f"import sys, {module}; print(*sys.modules)"], text=True)
     assert LAZY_MODULES.isdisjoint(loaded.split())
+
+
+@pytest.mark.slow
+def test_serve_loads_no_reader_of_manifests():
+    code = "import sys, crdkit.cli.commands.serve; print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()
+    assert not [name for name in loaded if name.startswith(("yaml", "crdkit.checkers.manifests"))]

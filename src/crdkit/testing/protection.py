@@ -91,7 +91,7 @@ _USES: Final[list[Protection]] = []
 
 @contextmanager
 def protected() -> Iterator[Protection]:
-    """Protect this process during a ``with`` block. Raises `OSError` if there is no room for temporary files."""
+    """Protect this process during a ``with`` block. Raises `OSError` if temporary files cannot be written."""
     protection = _USES[0] if _USES else Protection()
     _USES.append(protection)
     try:

@@ -52,7 +52,11 @@ class Target(NamedTuple):
 
 
 class Request(NamedTuple):
-    """A request of the operator about the object ``key``, ``seconds`` after the start of the run."""
+    """A request of the operator about the object ``key``, ``seconds`` after the start of the run.
+
+    It is not a line of the trace, which is mutable and lacks ``key``, ``changed`` and ``allows_stale``. The recorder
+    also moves the requests about a copy of the samples to the original namespace, so that runs can be compared.
+    """
 
     seconds: float
     target: Target
