@@ -398,3 +398,17 @@ def test_write_through_a_third_version_is_not_made_unchecked(server: Server, tmp
         result = apps.migrate()
         assert result.exit_code == 1
         assert "cannot check which values the webhook would lose, because v3 is not served" in result.stderr
+
+
+def test_nothing_is_written_if_the_webhook_passes_a_new_default_to_the_old_version(
+    server: Server, tmp_path: Path
+) -> None:
+    schemas = {"v1": {"spec": struct(name=STRING)}, "v2": {"spec": struct(name=STRING, x=INTEGER | {"default": 7})}}
+    with installed_apps(server.url, tmp_path, schemas, lambda obj, version: obj | {"apiVersion": version}) as apps:
+        apps.apply("deployer", "v1", spec={"name": "n"})
+        apps.release("v2", v1=True, v2=True)
+        before = apps.get()
+        result = apps.migrate()
+        assert result.exit_code == 1
+        assert "cannot determine the field managers" in result.stderr
+        assert apps.get() == before

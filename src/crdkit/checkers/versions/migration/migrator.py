@@ -51,7 +51,7 @@ from crdkit.checkers.versions.migration.lost_values import (
     with_defaults,
     write_dry_run,
 )
-from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
+from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, REJECTED_CONTENT, apply_configuration
 
 _THREADS: Final = 8
 """How many objects are handled at a time. It bounds the load on the API server and on the webhook."""
@@ -252,9 +252,26 @@ class Migration:
             return ()
         path = self._path(reference, self._version)
         try:
-            return self._converter.convert(path, self._read(reference, self._version, listed)).problems
+            conversion = self._converter.convert(path, self._read(reference, self._version, listed))
+            if not conversion.problems and uses_webhook(self.crd) and self._needs_apply(conversion.obj):
+                self._try_with_defaults(path, conversion.obj)
         except ApiError as error:
             return () if self._is_deleted(error) else [f"{UNDETERMINED}: {error}"]
+        return conversion.problems
+
+    def _try_with_defaults(self, path: str, obj: JsonObject) -> None:
+        """Apply an object with its new defaults in a dry run. Raises `ApiError` if the webhook cannot convert that.
+
+        The migration stores those defaults before it converts the managedFields, so it would find out too late.
+        """
+        content = with_defaults(obj, self._schemas[self._version]) | {"metadata": {}}
+        url = f"{path}?dryRun=All&force=true&fieldManager={FIELD_MANAGER}"
+        try:
+            self._client.call("PATCH", url, apply_configuration(obj, content), content_type=APPLY_PATCH)
+        except ApiError as error:
+            # Validation comes after the conversion, and a conflict means that the object has been deleted.
+            if error.code not in (*REJECTED_CONTENT, HTTPStatus.CONFLICT):
+                raise
 
     def _migrate_object(
         self, reference: ObjectReference, listed: _Listed, *, force: bool
@@ -282,13 +299,14 @@ class Migration:
         if current.resource_version != reference.resource_version and not current.other_versions:
             return self._save(path, {})
         conversion = self._converter.convert(path, obj)
-        if (force or not conversion.problems) and self._needs_apply(conversion.obj):
+        is_applied = (force or not conversion.problems) and self._needs_apply(conversion.obj)
+        if is_applied:
             configuration = apply_configuration(conversion.obj, {})
             url = f"{path}?fieldManager={FIELD_MANAGER}"
             obj = self._client.call("PATCH", url, configuration, content_type=APPLY_PATCH)
             conversion = self._converter.convert(path, obj)
         if conversion.problems and not force:
-            return MigrationResult(failures=list(conversion.problems))
+            return MigrationResult(written=int(is_applied), failures=list(conversion.problems))
         metadata = {"resourceVersion": conversion.obj["metadata"]["resourceVersion"]}
         if current.other_versions:
             metadata["managedFields"] = conversion.entries
