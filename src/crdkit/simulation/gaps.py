@@ -136,7 +136,9 @@ PROGRAM_OWNERS: Final = Gap(
     "a program owns the files in its volumes, chown does not work, and there are no supplemental groups",
 )
 PROGRAM_IMAGE_FILES: Final = Gap("File ownership in a program's image", "its user can write wherever you can")
-PROGRAM_LOW_PORT: Final = Gap("A port below 1024 with a read-only /proc/sys", "only user and group 0 can use it")
+PROGRAM_LOW_PORT: Final = Gap(
+    "A port below 1024 with a read-only /proc/sys", "only a program that runs as user 0 and group 0 can listen on it"
+)
 PROGRAM_LIMITS: Final = Gap("A limit on a program's resources or emptyDir", "it is not enforced")
 PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI, network or block volume", "it is an empty directory, or absent")
 PROGRAM_VOLUME_ACCESS: Final = Gap("A program's emptyDir mode or projected file owner", "it is not applied")
@@ -149,8 +151,13 @@ PROGRAM_GRPC_PROBE: Final = Gap(
 NETWORK_POLICY: Final = Gap("A NetworkPolicy for a program", "all traffic between pods is allowed")
 DATAGRAM_SERVICE: Final = Gap("A UDP or SCTP port of a Service", "programs reach it only at the address of a pod")
 SESSION_AFFINITY: Final = Gap("The session affinity of a Service", "each connection goes to a random pod")
-LOST_INIT: Final = Gap("A reset of a running pod that is meant to finish", "its init containers do not run again")
-SECOND_COPY: Final = Gap("A second copy of a program without namespaces", "only the newest pod runs it")
+LOST_INIT: Final = Gap(
+    "A reset between tests while a pod with restartPolicy Never or OnFailure runs",
+    "its init containers do not run again",
+)
+SECOND_COPY: Final = Gap(
+    "Several pods of one workload with a program, without namespaces", "only the newest pod runs the program"
+)
 SHARED_COMMAND: Final = Gap(
     "An exec probe or hook without namespaces", "it succeeds without running", category=Category.ASSUMED_SUCCESS
 )
