@@ -124,8 +124,8 @@ class ServerOptions(TypedDict, total=False):
     exec_allow: Annotated[
         syntax.Routes,
         _cluster(
-            "Let the programs of --exec connect to HOST:PORT outside the cluster. With NAME:PORT=, they reach it "
-            "under that name. Repeatable.",
+            "Let the programs of --exec, or the operator of explore, connect to HOST:PORT outside the cluster. "
+            "With NAME:PORT=, they reach it under that name. Repeatable.",
             where=_INSTALLING,
             needs=("exec",),
         ),
