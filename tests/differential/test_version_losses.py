@@ -10,7 +10,8 @@ import pytest
 import crdkit
 from scripts.differential.servers import Server
 from scripts.support.crds import CRDS, MERGE
-from tests.support.checkers.migration import BOOLEAN, INTEGER, STRING, Apps, installed_apps, keyed, struct
+from scripts.support.waiting import wait_until
+from tests.support.checkers.migration import BOOLEAN, INTEGER, STRING, Apps, error_of, installed_apps, keyed, struct
 
 pytestmark = pytest.mark.slow
 
@@ -240,6 +241,18 @@ def test_values_of_an_unserved_version_are_not_written_unchecked(server: Server,
         apps.assert_blocked("cannot check which values the webhook would lose, because v1 is not served")
         apps.release("v2", v1=True, v2=True)
         assert values(apps) == [case.before] * 2
+
+
+def test_copy_that_an_earlier_webhook_has_converted_is_not_written(server: Server, tmp_path: Path) -> None:
+    case = LOSSES["string-dropped"]
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        cached = f"{apps.path('v2', '')[:-1]}?resourceVersion=0"
+        wait_until(lambda: not error_of(apps.client.call, "GET", cached))
+        assert [item["spec"] for item in apps.client.call("GET", cached)["items"]] == [spec_with(GONE)] * 2
+        apps.function = lambda obj, api_version: obj | {"apiVersion": api_version}
+        apps.assert_migrates()
+        assert values(apps) == [case.before] * 2
+        assert "categories" not in apps.client.call("GET", f"{CRDS}/{apps.name}")["status"]["acceptedNames"]
 
 
 def test_dropped_label_is_a_loss(server: Server, tmp_path: Path) -> None:

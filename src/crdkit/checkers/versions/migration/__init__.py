@@ -5,7 +5,7 @@ migration gets there through the Kubernetes API alone, so it needs no access to 
 
 1. `crds` lists the objects, and `migrator` checks each with dry runs before it writes any. `lost_values` finds the
    values that the conversion would lose or change, and `forgotten_zeros` those that only seem to be kept. An object is
-   read by itself only if its listed copy is outdated.
+   read by itself only if its listed copy is outdated. `watch_cache` first makes the server forget its conversions.
 2. `entry_conversion` converts the managedFields of each object, so that every field manager keeps its fields. Without a
    webhook, the paths usually stay the same; `merge_types` finds the exceptions.
 3. If the paths may differ, `object_fields` lists the fields of the object, and `probes` changes each field in a dry run

@@ -52,6 +52,7 @@ from crdkit.checkers.versions.migration.lost_values import (
     write_dry_run,
 )
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, REJECTED_CONTENT, apply_configuration
+from crdkit.checkers.versions.migration.watch_cache import restart_watch_cache
 
 _THREADS: Final = 8
 """How many objects are handled at a time. It bounds the load on the API server and on the webhook."""
@@ -118,6 +119,35 @@ class Migration:
     @cached_property
     def _schemas(self) -> dict[str, Structural]:
         return version_schemas(self.crd)
+
+    def discard_earlier_conversions(self, objects: Sequence[ObjectReference]) -> str:
+        """Make the server convert the objects with the present webhook. Return "", or the reason why it has not.
+
+        The server keeps its copies if the webhook fails for an object, since no client could list the objects then.
+        """
+        old_versions = [version for version in self._checked_versions if version != self._version]
+        if not (objects and old_versions and uses_webhook(self.crd)):
+            return ""
+        convert = partial(self._conversion_failure, versions=old_versions)
+        with _in_parallel(convert, objects, self._listed(objects, old_versions)) as results:
+            for reference, failure in results:
+                if failure:
+                    return f"{reference}: {failure}"
+        try:
+            return "" if restart_watch_cache(self._client, self.crd) else "the server has not reacted"
+        except ApiError as error:
+            return str(error)
+
+    def _conversion_failure(self, reference: ObjectReference, listed: _Listed, *, versions: Sequence[str]) -> str:
+        """Return the server's error if it cannot write an object in some versions, or else ""."""
+        try:
+            for version in versions:
+                obj = self._read(reference, version, listed)
+                write_dry_run(self._client, self._path(reference, version), obj, self._schemas[version])
+        except ApiError as error:
+            # `check` deals with the other errors, which say nothing about the webhook.
+            return str(error) if error.code == HTTPStatus.INTERNAL_SERVER_ERROR else ""
+        return ""
 
     def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[Problem, list[str]]:
         """Return the reasons why values or field managers could be lost, each with the objects that it applies to.
@@ -264,7 +294,7 @@ class Migration:
 
         The migration stores those defaults before it converts the managedFields, so it would find out too late.
         """
-        content = with_defaults(obj, self._schemas[self._version]) | {"metadata": {}}
+        content: JsonObject = with_defaults(obj, self._schemas[self._version]) | {"metadata": {}}
         url = f"{path}?dryRun=All&force=true&fieldManager={FIELD_MANAGER}"
         try:
             self._client.call("PATCH", url, apply_configuration(obj, content), content_type=APPLY_PATCH)

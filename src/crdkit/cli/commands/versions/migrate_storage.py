@@ -57,7 +57,7 @@ def migrate_storage(
             if not migrations:
                 reporting.echo("nothing to migrate")
             ready = [migration for migration in migrations if _is_served(client, migration)]
-            lossy = [migration for migration in ready if _report_losses(client, migration)]
+            lossy = [migration for migration in ready if _report_losses(client, migration, dry_run=dry_run)]
             if lossy and not (force or dry_run):
                 reporting.warn("crdkit: nothing was written; use --force to migrate and accept these losses")
                 sys.exit(1)
@@ -74,7 +74,7 @@ def _is_served(client: Client, migration: Migration) -> bool:
     return not reason
 
 
-def _report_losses(client: Client, migration: Migration) -> bool:
+def _report_losses(client: Client, migration: Migration, *, dry_run: bool) -> bool:
     """Print the fields that a CRD's objects or their field managers may lose, and return whether there are any."""
     crd = migration.crd
     name = crd["metadata"]["name"]
@@ -88,6 +88,7 @@ def _report_losses(client: Client, migration: Migration) -> bool:
             _advise(name, [str(error)])
             return True
         progress.begin(f"Checking the objects of {name}", len(objects))
+        obstacle = "" if dry_run else migration.discard_earlier_conversions(objects)
         problems = migration.check(objects, progress.advance)
     if not objects:
         return False
@@ -98,7 +99,11 @@ def _report_losses(client: Client, migration: Migration) -> bool:
         texts = (name, severity, _describe_objects(affected), problem.message, problem.detail)
         reporting.warn(": ".join(filter(None, texts)))
     _advise(name, [problem.message for problem in problems])
-    return bool(losses) or any(problem.severity is Severity.ERROR for problem in problems)
+    if losses or any(problem.severity is Severity.ERROR for problem in problems):
+        return True
+    if obstacle:
+        reporting.warn(f"{name}: the server may write objects as an earlier webhook has converted them: {obstacle}")
+    return bool(obstacle)
 
 
 def _advise(name: str, messages: list[str]) -> None:
