@@ -1,6 +1,7 @@
 """Functions and local servers as webhooks."""
 
 import sys
+import time
 
 import httpx2
 import pytest
@@ -95,6 +96,21 @@ def test_failed_assertion_in_a_function_is_raised_when_the_server_stops() -> Non
             assert server.request("POST", "/api/v1/namespaces", {"metadata": {"name": "a"}}).code == 500
 
     with pytest.raises(AssertionError, match="somebody else"):
+        use_server()
+
+
+def test_failed_assertion_in_a_conversion_that_follows_a_write_is_raised() -> None:
+    def convert(obj, api_version):
+        time.sleep(0.4)  # The server would have stopped by then.
+        assert api_version == "another version"
+
+    def use_server() -> None:
+        with Server(controllers=False) as server:
+            server.apply(CRD)
+            server.webhooks.convert("Kite", convert)
+            server.apply(kite())
+
+    with pytest.raises(AssertionError, match="another version"):
         use_server()
 
 

@@ -36,6 +36,7 @@ TIMEOUT_SECONDS: Final = 90.0
 SHUTDOWN_SECONDS: Final = 0.2
 USER_AGENT: Final = b"crdkit-testing"
 _POLL_SECONDS: Final = 0.125
+_CONVERSION_SECONDS: Final = 2.0
 
 
 class Response(NamedTuple):
@@ -103,8 +104,14 @@ class Backend:
         self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join(TIMEOUT_SECONDS)
 
+    def finish_conversions(self) -> None:
+        """Let the test's functions convert what it has written, so that their failures do not hit a later test."""
+        if self._thread.is_alive() and any(map(callable, self.webhook_routes.values())):
+            self.run(self.server.registry.crds.finish_conversions(_CONVERSION_SECONDS))
+
     def raise_handler_error(self) -> None:
         """Raise the exception with which an exec or webhook function of the test has failed in its thread, if any."""
+        self.finish_conversions()
         if self.handler_errors:
             raise self.handler_errors.pop()
 

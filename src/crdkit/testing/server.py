@@ -193,7 +193,10 @@ class Server(RecordingClient):
         return self.start()
 
     def __exit__(self, *exception: object) -> None:
-        self.stop()
+        try:
+            self._backend.finish_conversions()
+        finally:
+            self.stop()
         self._backend.raise_handler_error()
 
     def checkpoint(self) -> None:

@@ -75,6 +75,10 @@ class CRDIndex:
         for resource in (*self._closing, *self.active_resources()):
             self._close(resource)
 
+    async def finish_conversions(self, seconds: float) -> None:
+        """Wait for the webhook calls that follow the writes so far, but at most for some time."""
+        await asyncio.gather(*(conversions.finish(seconds) for conversions in self._write_conversions.values()))
+
     def all(self) -> list[CRD]:
         """Return every CRD, served or not."""
         return list(self._by_name.values())

@@ -32,6 +32,11 @@ class WriteConversions:
         if self._task is not None:
             self._task.cancel()
 
+    async def finish(self, seconds: float) -> None:
+        """Wait for the conversions of the writes so far, but at most for some time."""
+        if self._task is not None:
+            await asyncio.wait([self._task], timeout=seconds)
+
     def _on_event(self, event: Event) -> None:
         if not event.value:
             self._written.pop(event.key, None)
