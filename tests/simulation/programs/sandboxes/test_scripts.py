@@ -53,6 +53,9 @@ def test_ways_to_start_one_program(command: list[str]) -> None:
         ". /vault/secrets; exec /manager",
         "export A=b\n/manager",
         "A=b /manager",
+        "exec env A=b /manager",
+        ". /start.sh",
+        "exit 1",
         "/migrate && /manager",
         "/manager | tee log",
         "/manager --id=$(hostname)",
@@ -65,7 +68,7 @@ def test_ways_to_start_one_program(command: list[str]) -> None:
 )
 def test_script_that_does_more_is_rejected_unless_it_is_run_or_skipped(script: str) -> None:
     command = ["sh", "-c", script]
-    with pytest.raises(ValueError, match="does more than start one program"):
+    with pytest.raises(ValueError, match="more than one program with plain arguments"):
         replaced_command(["manager"], command, VARIABLES)
     for program in (["/bin/sh", "-c", "exec manager"], ["./start.sh"], ["/usr/bin/true"]):
         assert replaced_command(program, command, VARIABLES) == command

@@ -25,9 +25,12 @@ _UNQUOTED_PART: Final = re.compile(
 _QUOTED_PART: Final = re.compile(rf"""\\(?P<escaped>[$`"\\\n])|(?P<literal>[^$`\\]++|\\|\$\Z)|{_VARIABLE}""")
 _SET_AT_START: Final = ("HOME", "PATH", "PWD")
 """The variables that a shell has although its container does not declare them."""
+_NOT_PROGRAMS: Final = (".", ":", "cd", "command", "env", "eval", "exit", "export", "set", "source", "trap", "unset")
+"""The commands whose arguments are not those of a program."""
 _UNCLEAR: Final = (
-    "the container's shell script does more than start one program, so the program's arguments are not known. "
-    """To replace the whole script, give --exec a shell, as in 'IMAGE=sh -c "exec PROGRAM ARGUMENTS"'"""
+    "the container's shell script is more than one program with plain arguments and variables, so the arguments are "
+    """not known. To replace the script, write --exec 'IMAGE#CONTAINER=sh -c "exec PROGRAM ARGUMENTS"'. """
+    "To skip the container, write --exec 'IMAGE#CONTAINER=true'"
 )
 
 
@@ -45,7 +48,7 @@ def replaced_command(program: Sequence[str], command: Sequence[str], variables: 
     words = shlex.split(_Expansion(variables, parameters).unquoted(text))
     if words[:1] == ["exec"]:
         del words[0]
-    if not words or _ASSIGNMENT.match(text):
+    if not words or words[0] in _NOT_PROGRAMS or _ASSIGNMENT.match(text):
         raise ValueError(_UNCLEAR)
     return words
 
