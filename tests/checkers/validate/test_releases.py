@@ -362,6 +362,24 @@ def test_one_of_several_releases_must_be_chosen(each_helm: Path) -> None:
     assert validate("chart", "--against=cluster:", "--helm-option=--name-template=new")["findings"] == []
 
 
+def test_name_of_a_new_release_gets_a_notice(each_helm: Path) -> None:
+    prepare(Case([settings_of_release("1")], [], [settings_of_release("2")]), each_helm)
+    result = crdkit("validate", "chart", "--against=cluster:", "--helm-option=--name-template=wbe")
+    assert "as an install of the new release wbe, not as an upgrade of web" in result.stderr
+
+
+@pytest.mark.parametrize("options", [[], ["--helm-option=--name-template=web"]])
+def test_chart_is_checked_in_part_without_the_values_of_its_release(each_helm: Path, options: list[str]) -> None:
+    chart = [config_map("a", a="x{{ .Values.a }}")]
+    prepare(Case(chart, [], chart), each_helm, "--set=a=1")
+    arguments = ["validate", "chart", "--against=cluster:", "--fail-on=unchecked", *options]
+    result = crdkit(*arguments)
+    assert (result.exit_code, "helm get values" in result.output) == (1, True)
+    write({"own.yaml": subprocess.check_output([each_helm, "get", "values", "web", "-oyaml"], text=True)})
+    assert crdkit(*arguments, "--helm-values=own.yaml").exit_code == 0
+    assert crdkit(*arguments, "--helm-option=--set=a=2").exit_code == 0
+
+
 def test_a_release_in_another_namespace_is_not_used(each_helm: Path) -> None:
     prepare(
         Case([settings_of_release("1")], [], [settings_of_release("2")]), each_helm, "-n=shop", "--create-namespace"

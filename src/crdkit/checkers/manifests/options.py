@@ -1,7 +1,7 @@
 """The options that control how manifests are read, and the configuration file that can set them."""
 
 import enum
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -42,6 +42,13 @@ class Sandbox(enum.StrEnum):
     OFF = "off"
 
 
+class InstalledRelease(NamedTuple):
+    """A Helm release in a cluster, and whether it was given values."""
+
+    name: str
+    has_values: bool
+
+
 @record(kw_only=True)
 class ReadOptions:
     """How to read manifests. Most fields are named after the command-line options that set them."""
@@ -77,8 +84,8 @@ class ReadOptions:
 
     If this is None, charts see the APIs that ``kube`` serves, and those of the known CRDs.
     """
-    release_flags: Callable[[str], Sequence[str]] | None = field(default=None, compare=False)
-    """Returns the flags for Helm that select the installed release of a chart, given its name. Raises `NoInput`."""
+    find_release: Callable[[str], InstalledRelease | None] | None = field(default=None, compare=False)
+    """Returns the release that a chart would upgrade, given the chart's name. Raises `NoInput`."""
     is_base: bool = False
     """Whether the input is the old side of a comparison, which may lack the paths and files that the change adds."""
     tolerates_failed_builds: bool = False

@@ -88,9 +88,10 @@ def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
         options = replace(options, kube_versions=[kube])
         reading = replace(reading, served_apis=cluster.apis(kube))
     helm_option = (*defaults, *reading.helm_option)
-    if not releases.is_named(helm_option):
-        installed = InstalledReleases(cluster, namespace_in(helm_option) or DEFAULT_NAMESPACE, reading.notices)
-        reading = replace(reading, release_flags=installed.flags_for)
+    name = releases.name_in(helm_option)
+    if name or not releases.is_named(helm_option):
+        installed = InstalledReleases(cluster, namespace_in(helm_option) or DEFAULT_NAMESPACE, name, reading.notices)
+        reading = replace(reading, find_release=installed.find)
     settings = replace(options.settings, helm_option=helm_option)
     return replace(options, reading=replace(reading, helm_option=helm_option), settings=settings)
 

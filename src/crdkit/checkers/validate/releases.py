@@ -110,13 +110,18 @@ def is_named(helm_option: Sequence[str]) -> bool:
     return any(flag.partition("=")[0] in ("--name-template", "--generate-name", "-g") for flag in helm_option)
 
 
+def name_in(helm_option: Sequence[str]) -> str:
+    """Return the name that some flags for ``helm template`` give the release, or "" unless it is a fixed one."""
+    return next(reversed(_NAME_FLAG.findall(" ".join(helm_option))), "")
+
+
 def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option: Sequence[str]) -> Release:
     """Return the release of a chart, given the ``live`` versions of its objects and all ``exported`` objects.
 
     It is the one to which most of the live objects belong, among those with the name and namespace in ``helm_option``.
     """
     namespace = namespace_in(helm_option)
-    name = next(reversed(_NAME_FLAG.findall(" ".join(helm_option))), "")
+    name = name_in(helm_option)
     counts = Counter(
         key for key in map(key_of, live) if key and namespace in ("", key.namespace) and name in ("", key.name)
     )

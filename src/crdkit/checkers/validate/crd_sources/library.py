@@ -191,7 +191,7 @@ def _collect(location: str, options: ReadOptions) -> list[_Collection]:
     is_revision = git.is_revision_path(location)
     inputs = []
     if is_revision or (options.render and not sources.is_remote(location) and _needs_rendering(location)):
-        manifests = loading.load([location], replace(options, exclude=(), helm_values=(), release_flags=None))
+        manifests = loading.load([location], replace(options, exclude=(), helm_values=(), find_release=None))
         for file, _, cause, _ in manifests.unrendered:
             if cause.reason is Reason.NO_SUBMODULE:
                 options.notices.add(f"CRDs may be missing: {file}: {cause}")

@@ -11,6 +11,7 @@ from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests.options import InstalledRelease
 from crdkit.checkers.manifests.parse.documents import NoInput
 from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.live.connection import LiveCluster
@@ -21,33 +22,39 @@ _RECORDS: Final = "owner=helm,status in (deployed,failed)"
 class InstalledReleases:
     """The releases in a ``namespace`` of a cluster, as ``helm list`` shows them. They are read when first needed.
 
-    Each release that is chosen is named in ``notices``.
+    ``name`` is the release that the user has chosen, if any. What is found for each chart is added to ``notices``.
     """
 
-    def __init__(self, cluster: LiveCluster, namespace: str, notices: set[str]) -> None:
+    def __init__(self, cluster: LiveCluster, namespace: str, name: str, notices: set[str]) -> None:
         self._cluster = cluster
         self._namespace = namespace
+        self._name = name
         self._notices = notices
 
-    def flags_for(self, chart: str) -> list[str]:
-        """Return the flags that select the release of a chart, if there is one. Raises `NoInput` for several."""
-        found = sorted(self._names_by_chart.get(chart, ()))
-        if not found:
-            return []
-        if len(found) > 1:
+    def find(self, chart: str) -> InstalledRelease | None:
+        """Return the release that a chart would upgrade, if there is one. Raises `NoInput` if there are several."""
+        of_chart = sorted({name for name, revision in self._revisions if _chart_of(revision) == chart})
+        if not self._name and len(of_chart) > 1:
             advice = "choose one with --helm-option=--name-template=NAME"
-            raise NoInput(f"the cluster has several releases of this chart ({abbreviate(found)}); {advice}")
-        self._notices.add(f"The chart {chart} is checked as an upgrade of the release {self._namespace}/{found[0]}")
-        return [f"--name-template={found[0]}"]
+            raise NoInput(f"the cluster has several releases of this chart ({abbreviate(of_chart)}); {advice}")
+        chosen = self._name or next(iter(of_chart), "")
+        revisions = [revision for name, revision in self._revisions if name == chosen]
+        if revisions:
+            self._notices.add(f"The chart {chart} is checked as an upgrade of the release {self._namespace}/{chosen}")
+            return InstalledRelease(chosen, has_values=any(revision.get("config") for revision in revisions))
+        if of_chart:
+            others = f"not as an upgrade of {abbreviate(of_chart)}"
+            self._notices.add(f"The chart {chart} is checked as an install of the new release {chosen}, {others}")
+        return None
 
     @cached_property
-    def _names_by_chart(self) -> dict[str, set[str]]:
-        """The names of the releases, by the name of their chart."""
-        found: dict[str, set[str]] = {}
+    def _revisions(self) -> list[tuple[str, JsonObject]]:
+        """The revisions that are deployed or have failed, each with the name of its release."""
+        found = []
         for revision in filter(None, map(releases.decode, self._records())):
             name = string_at(revision, "name")
             if not names.dns1123_subdomain(name):  # It becomes a flag, whose value Helm runs as a template.
-                found.setdefault(string_at(revision, "chart", "metadata", "name"), set()).add(name)
+                found.append((name, revision))
         return found
 
     def _records(self) -> list[JsonObject]:
@@ -63,3 +70,7 @@ class InstalledReleases:
             if error.code != HTTPStatus.FORBIDDEN:
                 raise
             return []  # The objects that have a made-up name then count as checked only in part.
+
+
+def _chart_of(revision: JsonObject) -> str:
+    return string_at(revision, "chart", "metadata", "name")

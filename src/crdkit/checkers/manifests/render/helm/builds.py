@@ -2,11 +2,12 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import ClassVar, override
+from typing import ClassVar, Final, override
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.find import files
+from crdkit.checkers.manifests.options import InstalledRelease
 from crdkit.checkers.manifests.parse.documents import Document, DocumentError, Input, ProgramError
 from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE, defined_kind
 from crdkit.checkers.manifests.parse.origin import Origin, Tool
@@ -19,6 +20,8 @@ from crdkit.checkers.manifests.render.helm.rendering import HelmRun, Release
 from crdkit.checkers.manifests.render.helm.value_files import ValueSet
 from crdkit.checkers.manifests.render.tree import RenderedChart, Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
+
+_RELEASE_HAS_VALUES: Final = Unchecked(Reason.NEEDS_VALUES, "those of its release, which helm get values prints")
 
 
 @record(kw_only=True)
@@ -74,7 +77,9 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
     if tree.options.is_validation and not uses_gitops:
         is_allowed = flags.boolean_in(tree.options.helm_option, "--server-side") is not False
         origin = origin._replace(tool=Tool.HELM, is_server_side=is_allowed and template.version_numbers(tree) >= (4, 0))
-    release = _release(tree, chart, value_set, origin.tool)
+    find_release = tree.options.find_release
+    installed = find_release(string_at(chart.metadata, "name")) if find_release else None
+    release = _release(tree, chart, value_set, origin.tool, installed)
     # Read the chart and find Helm before any process is forked.
     schemas.prepared(tree, chart)
     programs.find(tree, "helm")
@@ -86,6 +91,8 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
         origin=origin,
         release=release,
     )
+    if installed and installed.has_values and not (paths or flags.sets_values(tree.options.helm_option)):
+        build = replace(build, unchecked=[_RELEASE_HAS_VALUES])
     if any("sops" in document.value for document in release.value_documents):
         return replace(build, assumption=Unchecked(Reason.NEEDS_CLUSTER, "its values are encrypted with SOPS"))
     if not value_set.is_guess or directory in tree.named:
@@ -95,7 +102,7 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
     return other_tools.with_test_data_assumption(tree, build)
 
 
-def _release(tree: Tree, chart: Chart, value_set: ValueSet, tool: Tool) -> Release:
+def _release(tree: Tree, chart: Chart, value_set: ValueSet, tool: Tool, installed: InstalledRelease | None) -> Release:
     """Read the values and the files that Helm needs. Raises `NoInput`."""
     paths = value_set.paths
     others = value_files.read(tree, chart, value_set.others)
@@ -105,13 +112,12 @@ def _release(tree: Tree, chart: Chart, value_set: ValueSet, tool: Tool) -> Relea
         other_values = list(filter(None, (alternatives.unset_in(defaults, values) for values in other_values)))
     given = flags.separate(tree.options.helm_option)
     given_values = [value_files.parse(value_files.named_file(tree, name), name) for name in given.value_files]
-    release_flags = tree.options.release_flags
-    installed = release_flags(string_at(chart.metadata, "name")) if release_flags else ()
+    name_flags = [f"--name-template={installed.name}"] if installed else []
     return Release(
         chart=chart,
         tool=tool,
         values=[*value_files.read(tree, chart, paths), *given_values],
-        flags=["--include-crds", *given.others, *installed],
+        flags=["--include-crds", *given.others, *name_flags],
         file_parameters={key: value_files.named_file(tree, name) for key, name in given.file_parameters.items()},
         may_need_values=value_set.is_guess,
         other_values=other_values,

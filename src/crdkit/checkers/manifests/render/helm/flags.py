@@ -34,6 +34,11 @@ def separate(arguments: Sequence[str]) -> Flags:
     return flags
 
 
+def sets_values(arguments: Sequence[str]) -> bool:
+    """Return whether some arguments give a chart values. Without any, ``helm upgrade`` keeps those of the release."""
+    return any(argument.startswith(("--set", "--values", "-f")) for argument in arguments)
+
+
 def boolean_in(arguments: Sequence[str], flag: str) -> bool | None:
     """Return the last value that some arguments give a Boolean flag, or None if they lack the flag."""
     values = [argument.partition("=")[2] for argument in arguments if argument.partition("=")[0] == flag]
