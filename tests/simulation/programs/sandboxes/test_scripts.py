@@ -39,6 +39,7 @@ def test_arguments_are_those_that_a_shell_passes(arguments: str) -> None:
         ["/bin/bash", "-c", "--", "/manager -v;"],
         ["env", "bash", "-euo", "pipefail", "-c", "/manager -v"],
         ["sh", "-c", "#!/bin/sh\nset -euo pipefail\n# Start it.\nexec /manager \\\n  -v\n"],
+        ["/sbin/tini", "--", "sh", "-c", "/manager -v"],
         ["sh", "-c", 'exec "$@"', "--", "/manager", "-v"],
     ],
 )
@@ -62,6 +63,7 @@ def test_ways_to_start_one_program(command: list[str]) -> None:
         '/manager "`hostname`"',
         "/manager ${PORT%0}",
         "/manager $HOME/config",
+        "/manager --id=$RANDOM",
         "/manager *.yaml",
         "/manager 'a",
     ],
@@ -72,6 +74,19 @@ def test_script_that_does_more_is_rejected_unless_it_is_run_or_skipped(script: s
         replaced_command(["manager"], command, VARIABLES)
     for program in (["/bin/sh", "-c", "exec manager"], ["./start.sh"], ["/usr/bin/true"]):
         assert replaced_command(program, command, VARIABLES) == command
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        ["/manager", "--shell", "/bin/sh", "-c", "config.yaml"],
+        ["", "--shell", "bash", "-c", "config.yaml"],
+        ["/manager", "run", "--", "sh", "-c", "worker x"],
+        ["env", "A=b", "sh", "-c", "exec /manager --a=$A"],
+    ],
+)
+def test_shell_among_the_arguments_of_a_program_is_passed_on(command: list[str]) -> None:
+    assert replaced_command(["manager"], command, {}) == command
 
 
 def test_expansion_is_bounded() -> None:

@@ -14,6 +14,8 @@ from typing import Final
 from crdkit.simulation.programs.sandboxes.variables import MAX_LENGTH
 
 _SHELLS: Final = ("sh", "ash", "bash", "dash")
+_LAUNCHERS: Final = ("", "--", "busybox", "catatonit", "dumb-init", "env", "tini")
+"""The words that may precede a container's shell. The empty one stands for the image's entry point."""
 _PREAMBLE: Final = re.compile(r"(?:\s|#[^\n]*+|set(?: +(?:-[euxo]++|pipefail|errexit|nounset))++ *+[;\n])*+")
 """The comments and the shell options before a command, which do not affect it."""
 _ASSIGNMENT: Final = re.compile(r"\w++=")
@@ -23,7 +25,7 @@ _UNQUOTED_PART: Final = re.compile(
     rf"""|"(?P<quoted>(?:[^"\\]|\\[\s\S])*+)"|{_VARIABLE}"""
 )
 _QUOTED_PART: Final = re.compile(rf"""\\(?P<escaped>[$`"\\\n])|(?P<literal>[^$`\\]++|\\|\$\Z)|{_VARIABLE}""")
-_SET_AT_START: Final = ("HOME", "PATH", "PWD")
+_SET_AT_START: Final = ("EUID", "HOME", "PATH", "PPID", "PWD", "RANDOM", "UID")
 """The variables that a shell has although its container does not declare them."""
 _NOT_PROGRAMS: Final = (".", ":", "cd", "command", "env", "eval", "exit", "export", "set", "source", "trap", "unset")
 """The commands whose arguments are not those of a program."""
@@ -55,7 +57,9 @@ def replaced_command(program: Sequence[str], command: Sequence[str], variables: 
 
 def _script_and_parameters(command: Sequence[str]) -> list[str]:
     """Return what follows the options in ``sh -c SCRIPT`` or ``env bash -euo pipefail -c SCRIPT``, or else nothing."""
-    words = list(dropwhile(lambda word: not _is_shell(word), command))
+    words = list(dropwhile(lambda word: word.rpartition("/")[2] in _LAUNCHERS, command))
+    if not (words and _is_shell(words[0])):  # A later shell is an argument of the program.
+        return []
     has_script = False
     for index in range(1, len(words)):
         if words[index].startswith("-"):
