@@ -243,16 +243,40 @@ def test_values_of_an_unserved_version_are_not_written_unchecked(server: Server,
         assert values(apps) == [case.before] * 2
 
 
-def test_copy_that_an_earlier_webhook_has_converted_is_not_written(server: Server, tmp_path: Path) -> None:
+def cached_values(apps: Apps) -> list[Json]:
+    """Return the values in the watch cache of v2, once the server has filled that."""
+    path = f"{apps.path('v2', '')[:-1]}?resourceVersion=0"
+    wait_until(lambda: not error_of(apps.client.call, "GET", path))
+    return [item["spec"].get("x", GONE) for item in apps.client.call("GET", path)["items"]]
+
+
+@pytest.mark.parametrize("is_served", [True, False])
+def test_copy_that_an_earlier_webhook_has_converted_is_not_written(
+    server: Server, tmp_path: Path, is_served: bool
+) -> None:
     case = LOSSES["string-dropped"]
     with stored_in_v1(server.url, tmp_path, case) as apps:
-        cached = f"{apps.path('v2', '')[:-1]}?resourceVersion=0"
-        wait_until(lambda: not error_of(apps.client.call, "GET", cached))
-        assert [item["spec"] for item in apps.client.call("GET", cached)["items"]] == [spec_with(GONE)] * 2
+        apps.release("v2", v1=is_served, v2=True)
+        assert cached_values(apps) == [GONE] * 2
         apps.function = lambda obj, api_version: obj | {"apiVersion": api_version}
-        apps.assert_migrates()
-        assert values(apps) == [case.before] * 2
+        assert apps.migrate(*([] if is_served else ["--force"])).exit_code == 0
+        assert cached_values(apps) == [case.before] * 2
         assert "categories" not in apps.client.call("GET", f"{CRDS}/{apps.name}")["status"]["acceptedNames"]
+
+
+@pytest.mark.parametrize("is_served", [True, False])
+def test_cache_is_kept_while_the_webhook_cannot_fill_it_again(server: Server, tmp_path: Path, is_served: bool) -> None:
+    def fail(obj: Json, api_version: str) -> Json:
+        raise ConnectionError
+
+    case = HARMLESS["duration"]
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        apps.release("v2", v1=is_served, v2=True)
+        assert cached_values(apps) == [case.after] * 2
+        apps.function = fail
+        assert apps.migrate().exit_code == 1
+        assert cached_values(apps) == [case.after] * 2
+        apps.function = case.convert
 
 
 def test_dropped_label_is_a_loss(server: Server, tmp_path: Path) -> None:

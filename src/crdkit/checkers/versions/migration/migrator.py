@@ -120,16 +120,19 @@ class Migration:
     def _schemas(self) -> dict[str, Structural]:
         return version_schemas(self.crd)
 
-    def discard_earlier_conversions(self, objects: Sequence[ObjectReference]) -> str:
+    def discard_earlier_conversions(self, objects: Sequence[ObjectReference], *, force: bool) -> str:
         """Make the server convert the objects with the present webhook. Return "", or the reason why it has not.
 
         The server keeps its copies if the webhook fails for an object, since no client could list the objects then.
+        Only a served old version is sure to show such a failure. Without one, this acts only with ``force``.
         """
-        old_versions = [version for version in self._checked_versions if version != self._version]
-        if not (objects and old_versions and uses_webhook(self.crd)):
+        versions = [version for version in self._checked_versions if version != self._version]
+        if force and not versions and stored_versions(self.crd) != [self._version]:
+            versions = [self._version]
+        if not (objects and versions and uses_webhook(self.crd)):
             return ""
-        convert = partial(self._conversion_failure, versions=old_versions)
-        with _in_parallel(convert, objects, self._listed(objects, old_versions)) as results:
+        convert = partial(self._conversion_failure, versions=versions)
+        with _in_parallel(convert, objects, self._listed(objects, versions)) as results:
             for reference, failure in results:
                 if failure:
                     return f"{reference}: {failure}"

@@ -57,7 +57,9 @@ def migrate_storage(
             if not migrations:
                 reporting.echo("nothing to migrate")
             ready = [migration for migration in migrations if _is_served(client, migration)]
-            lossy = [migration for migration in ready if _report_losses(client, migration, dry_run=dry_run)]
+            lossy = [
+                migration for migration in ready if _report_losses(client, migration, dry_run=dry_run, force=force)
+            ]
             if lossy and not (force or dry_run):
                 reporting.warn("crdkit: nothing was written; use --force to migrate and accept these losses")
                 sys.exit(1)
@@ -74,7 +76,7 @@ def _is_served(client: Client, migration: Migration) -> bool:
     return not reason
 
 
-def _report_losses(client: Client, migration: Migration, *, dry_run: bool) -> bool:
+def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force: bool) -> bool:
     """Print the fields that a CRD's objects or their field managers may lose, and return whether there are any."""
     crd = migration.crd
     name = crd["metadata"]["name"]
@@ -88,7 +90,7 @@ def _report_losses(client: Client, migration: Migration, *, dry_run: bool) -> bo
             _advise(name, [str(error)])
             return True
         progress.begin(f"Checking the objects of {name}", len(objects))
-        obstacle = "" if dry_run else migration.discard_earlier_conversions(objects)
+        obstacle = "" if dry_run else migration.discard_earlier_conversions(objects, force=force)
         problems = migration.check(objects, progress.advance)
     if not objects:
         return False
