@@ -161,7 +161,7 @@ def test_one_copy_runs_without_user_namespaces() -> None:
     result = run(f"--exec=webhook:*={WEBHOOK}", "in.yaml", script=script, prefix=WITHOUT_NAMESPACES)
     assert result.stdout.count(f"rejected with --port={port}.") == 2, result
     assert result.stderr.count("user namespaces are unavailable") == 1
-    assert "only the newest pod runs it" in saved_trace(result.stderr)
+    assert "only the newest pod runs the program" in saved_trace(result.stderr)
     assert "exited with" not in result.stderr
 
 
