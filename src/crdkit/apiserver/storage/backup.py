@@ -235,7 +235,7 @@ def _current_entries(copy: sqlite3.Connection) -> list[Entry]:
 
 
 class Repair(NamedTuple):
-    """What a repair changes in a store."""
+    """The result of `repair_directory`: the corrupt keys, and the objects that depend on them."""
 
     files: dict[str, Path]
     """The file in which the value of each corrupt key is saved. The key `DAMAGED` stands for the whole database."""
