@@ -18,10 +18,7 @@ def measure(bench: Bench) -> None:
 
 async def _workload(config: JsonObject, run: Runner) -> None:
     crds = [custom.with_second_version(custom.crd(run.random, kind)) for kind in range(4)]
-    for crd in crds[2:]:
-        settings = {"clientConfig": config, "conversionReviewVersions": ["v1"]}
-        crd["spec"]["conversion"] = {"strategy": "Webhook", "webhook": settings}
-    await run.install(crds)
+    await run.install([*crds[:2], *(custom.with_webhook(crd, config) for crd in crds[2:])])
     await run.wait_for_new_crds()
     # The first request for a CRD sets up its versions.
     await run.client.send(Call("GET", custom.collection(kind, at)) for kind in range(4) for at in ("v1", "v2"))

@@ -52,6 +52,12 @@ def with_second_version(of_crd: JsonObject) -> JsonObject:
     return of_crd | {"spec": of_crd["spec"] | {"versions": [first, first | {"name": "v2", "storage": False}]}}
 
 
+def with_webhook(of_crd: JsonObject, client_config: JsonObject) -> JsonObject:
+    """Return a CRD whose versions are converted by a webhook."""
+    webhook = {"clientConfig": client_config, "conversionReviewVersions": ["v1"]}
+    return of_crd | {"spec": of_crd["spec"] | {"conversion": {"strategy": "Webhook", "webhook": webhook}}}
+
+
 def parcel(random: Random, kind: int, number: int) -> JsonObject:
     """Return a valid custom resource. One in a hundred has the selectable ``service`` express."""
     result = parcels.parcel(f"parcel-{number}")
