@@ -99,6 +99,8 @@ def test_failed_write_keeps_stored_versions(server, api):
     assert (code, out) == (1, f"{NAME}: 0 objects written\n")
     assert f"{NAME}: default/k0: cannot read default/k0 from storage: conversion webhook for example.com/v1beta1" in err
     assert "cannot be migrated, even with --force; repair the conversion webhook" in err
+    code, out, err = run(server, NAME)
+    assert (code, out, err.splitlines()[-1]) == (1, "", "crdkit: nothing was written")
     assert run(server, "--dry-run")[:2] == (1, f"{NAME}: 1 object, stored as v1beta1, v1, to be stored as v1\n")
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import sys
+from enum import Enum, auto
 from functools import partial
 from pathlib import Path
 
@@ -14,6 +15,14 @@ from crdkit.checkers.report.formats import counted
 from crdkit.checkers.versions.migration import crds, migrator
 from crdkit.checkers.versions.migration.migrator import Migration
 from crdkit.cli import options, reporting
+
+
+class _Risk(Enum):
+    """Why a CRD is not migrated by default."""
+
+    LOSSES = auto()
+    UNREADABLE_OBJECTS = auto()
+    """These cannot be written with ``--force`` either."""
 
 
 @click.command(
@@ -57,11 +66,10 @@ def migrate_storage(
             if not migrations:
                 reporting.echo("nothing to migrate")
             ready = [migration for migration in migrations if _is_served(client, migration)]
-            lossy = [
-                migration for migration in ready if _report_losses(client, migration, dry_run=dry_run, force=force)
-            ]
-            if lossy and not (force or dry_run):
-                reporting.warn("crdkit: nothing was written; use --force to migrate and accept these losses")
+            risks = {_report_losses(client, migration, dry_run=dry_run, force=force) for migration in ready} - {None}
+            if risks and not (force or dry_run):
+                advice = "; use --force to migrate and accept these losses" if risks == {_Risk.LOSSES} else ""
+                reporting.warn(f"crdkit: nothing was written{advice}")
                 sys.exit(1)
             results = [_migrate(client, migration, dry_run=dry_run, force=force) for migration in ready]
     except (ConfigError, ApiError, Unreachable) as error:
@@ -76,8 +84,8 @@ def _is_served(client: Client, migration: Migration) -> bool:
     return not reason
 
 
-def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force: bool) -> bool:
-    """Print the fields that a CRD's objects or their field managers may lose, and return whether there are any."""
+def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force: bool) -> _Risk | None:
+    """Print the fields that a CRD's objects or their field managers may lose, and return the risk if there are any."""
     crd = migration.crd
     name = crd["metadata"]["name"]
     losses = crds.predict_losses(crd)
@@ -87,30 +95,31 @@ def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force
             objects = crds.scan(client, crd, progress.advance)
         except ApiError as error:
             reporting.warn(f"{name}: cannot check what would be lost: {error}")
-            _advise(name, [str(error)])
-            return True
+            return _advise(name, [str(error)])
         progress.begin(f"Checking the objects of {name}", len(objects))
         obstacle = "" if dry_run else migration.discard_earlier_conversions(objects, force=force)
         problems = migration.check(objects, progress.advance)
     if not objects:
-        return False
+        return None
     for loss in losses:
         reporting.warn(f"{name}: {loss}")
     for problem, affected in problems.items():
         severity = "" if problem.severity is Severity.ERROR else problem.severity
         texts = (name, severity, _describe_objects(affected), problem.message, problem.detail)
         reporting.warn(": ".join(filter(None, texts)))
-    _advise(name, [problem.message for problem in problems])
+    risk = _advise(name, [problem.message for problem in problems])
     if losses or any(problem.severity is Severity.ERROR for problem in problems):
-        return True
+        return risk
     if obstacle:
         reporting.warn(f"{name}: the server may write objects as an earlier webhook has converted them: {obstacle}")
-    return bool(obstacle)
+    return risk if obstacle else None
 
 
-def _advise(name: str, messages: list[str]) -> None:
+def _advise(name: str, messages: list[str]) -> _Risk:
+    """Print the remedy if the messages are about unreadable objects, and return the risk that they describe."""
     if advice := migrator.recovery_advice(messages):
         reporting.warn(f"{name}: {advice}")
+    return _Risk.UNREADABLE_OBJECTS if advice else _Risk.LOSSES
 
 
 def _describe_objects(names: list[str]) -> str:
