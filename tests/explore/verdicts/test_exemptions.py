@@ -153,6 +153,7 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: edited([template()], [template()], [template(**{RESTARTED_AT: "now"})]),
         lambda: edited([template()], [template(**{RESTARTED_AT: "now"})], [template()]),
         lambda: edited([template()], [template()], [template(other="now")]),
+        lambda: faulty(template(), template(**{RESTARTED_AT: "now"})),
     ),
     "list-order": (
         lambda: faulty(rules("tolerations", "a", "b"), rules("tolerations", "b", "a")),

@@ -44,7 +44,10 @@ _FIX: Final = "Replay the history. Then change the operator, or accept the findi
 UNCHECKED: Final = (Status.UNCONFIRMED, Status.INCONCLUSIVE, Status.NOT_TRIED)
 
 LoadBaseline = Callable[[Sequence[Finding], Callable[[BaselineEntry], bool]], Baseline | None]
-"""Returns the user's baseline, if there is one. A new baseline gets the given entries."""
+"""Returns the user's baseline, if there is one.
+
+A new baseline gets the given findings, and keeps each old entry for which the given function returns true.
+"""
 
 
 @record(frozen=False)

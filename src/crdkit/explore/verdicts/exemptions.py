@@ -224,9 +224,13 @@ def _is_also_in_reference(difference: Difference, context: Context) -> bool:
 
 
 def _is_restart_time(difference: Difference, context: Context) -> bool:
-    """Return whether a pod template has the annotation of ``kubectl rollout restart``, which a fresh install lacks."""
+    """Return whether a change has left a pod template with the annotation of ``kubectl rollout restart``.
+
+    Without a change, as after a fault, the operator has no reason to restart pods.
+    """
     is_extra = difference.rule is DifferenceRule.DIFFERENT and difference.expected is None
-    return is_extra and difference.path == keys.RESTART_TIME and not _is_given(difference, context)
+    is_restart = is_extra and difference.path == keys.RESTART_TIME
+    return is_restart and context.comparison.is_change and not _is_given(difference, context)
 
 
 def _is_rejected_change(difference: Difference, context: Context) -> bool:
@@ -405,7 +409,8 @@ EXEMPTIONS: Final = (
     Exemption(
         "restart-time",
         _is_restart_time,
-        "A pod template has the annotation `kubectl.kubernetes.io/restartedAt`, which it lacks in a fresh install.",
+        "After an edit, an upgrade or drift, a pod template has the annotation `kubectl.kubernetes.io/restartedAt`, "
+        "which it lacks in a fresh install.",
         "That is how a client restarts pods. To remove the annotation would restart them again.",
     ),
     Exemption(
