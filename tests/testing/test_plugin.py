@@ -1,5 +1,7 @@
 """The pytest fixtures, used from a separate project."""
 
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -93,6 +95,13 @@ def test_a_passing_test_loads_crdkit_from_its_bytecode_and_no_summary(tmp_path: 
     output = run_pytest(tmp_path).stdout
     assert "1 failed, 2 passed" in output, output
     assert "assert 2 == 3" in output  # The user's own asserts are rewritten.
+
+
+def test_a_second_run_in_one_process_gives_no_warning(tmp_path: Path) -> None:
+    (tmp_path / "test_a.py").write_text("def test_a():\n    pass\n")
+    code = "import pytest\nfor _ in range(2):\n    assert pytest.main([]) == 0"
+    output = subprocess.check_output([sys.executable, "-c", code], cwd=tmp_path, text=True)
+    assert "cannot be rewritten; crdkit" not in output
 
 
 @pytest.mark.parametrize(

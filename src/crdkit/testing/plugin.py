@@ -1,4 +1,7 @@
-"""The pytest plugin: `apiserver_session` runs for the whole session, and `apiserver` resets it before each test."""
+"""The pytest plugin: `apiserver_session` runs for the whole session, and `apiserver` resets it before each test.
+
+PYTEST_DONT_REWRITE, or a second run of pytest in one process would warn that this module is imported already.
+"""
 
 # ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
 from __future__ import annotations
