@@ -70,9 +70,11 @@ def test_connections_leave_descriptors_for_other_uses(monkeypatch, descriptors, 
 
 @pytest.mark.skipif(not SYSTEM.is_unix, reason="needs Unix")
 @pytest.mark.parametrize("system", [SYSTEM, MacOS()], ids=["native", "macOS"])
-def test_a_client_is_our_own_only_while_its_socket_is_open(system):
-    with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
-        endpoints = client.getsockname(), server.getsockname()
+@pytest.mark.parametrize(("family", "host"), [(socket.AF_INET, "127.0.0.1"), (socket.AF_INET6, "::ffff:127.0.0.1")])
+def test_a_client_is_our_own_only_while_its_socket_is_open(system, family, host):
+    with socket.create_server(("127.0.0.1", 0)) as server, socket.socket(family) as client:
+        client.connect((host, server.getsockname()[1]))
+        endpoints = ("127.0.0.1", client.getsockname()[1]), server.getsockname()
         assert system.is_own_client(*endpoints)
         client.close()
         assert not system.is_own_client(*endpoints)

@@ -19,6 +19,8 @@ _TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
 
 _IP_MINTTL: Final = 21
 _IPV6_MINHOPCOUNT: Final = 73
+_SOCKET_TABLES: Final = {Path("/proc/net/tcp"): b"", Path("/proc/net/tcp6"): bytes(10) + b"\xff\xff"}
+"""What each table puts before an IPv4 address. Some clients, such as Java's, connect to one from an IPv6 socket."""
 
 # Parameters of mallopt(3).
 _M_TRIM_THRESHOLD: Final = -1
@@ -54,12 +56,13 @@ class Linux(Unix):
     @override
     def is_own_client(self, client: Endpoint, server: Endpoint) -> bool:
         """Ask the kernel's table of sockets, which also has those of a confined browser, and of a relay as in WSL."""
-        wanted = _in_socket_table(client), _in_socket_table(server)
-        for line in Path("/proc/net/tcp").read_text(encoding="ascii").splitlines()[1:]:
-            _, local, remote, _, _, _, _, user, _, inode, *_ = line.split()
-            # A socket that has been closed has no inode, and seems to belong to root.
-            if (local, remote) == wanted and int(inode):
-                return int(user) in (os.geteuid(), 0)
+        for table, prefix in _SOCKET_TABLES.items():
+            wanted = _in_socket_table(client, prefix), _in_socket_table(server, prefix)
+            for line in table.read_text(encoding="ascii").splitlines()[1:] if table.exists() else ():
+                _, local, remote, _, _, _, _, user, _, inode, *_ = line.split()
+                # A socket that has been closed has no inode, and seems to belong to root.
+                if (local, remote) == wanted and int(inode):
+                    return int(user) in (os.geteuid(), 0)
         return False
 
     @override
@@ -103,7 +106,8 @@ class Linux(Unix):
                 resource.prlimit(pid, kind, (limit, limit))
 
 
-def _in_socket_table(endpoint: Endpoint) -> str:
-    """Return an address and a port as ``/proc/net/tcp`` writes them."""
+def _in_socket_table(endpoint: Endpoint, prefix: bytes) -> str:
+    """Return an IPv4 address behind a prefix, and a port, as ``/proc/net/tcp`` and ``tcp6`` write them."""
     host, port = endpoint
-    return f"{int.from_bytes(socket.inet_aton(host), sys.byteorder):08X}:{port:04X}"
+    words = memoryview(prefix + socket.inet_aton(host)).cast("I")
+    return "".join(f"{word:08X}" for word in words) + f":{port:04X}"

@@ -22,6 +22,9 @@ class MacOS(Unix):
             with suppress(psutil.NoSuchProcess, psutil.AccessDenied):  # It has ended, or is not ours to inspect.
                 if process.uids().effective != user:
                     continue
-                if any((found.laddr, found.raddr) == (client, server) for found in process.net_connections("tcp4")):
-                    return True
+                for found in process.net_connections("tcp"):
+                    # Some clients, such as Java's, connect to an IPv4 address from an IPv6 socket.
+                    ends = [(end[0].removeprefix("::ffff:"), end[1]) for end in (found.laddr, found.raddr) if end]
+                    if ends == [client, server]:
+                        return True
         return False
