@@ -9,7 +9,8 @@ from contextlib import contextmanager
 def paused_garbage_collection() -> Iterator[None]:
     """Turn off the collection of cycles in a block. It can take a third of the time of reading a large input."""
     was_enabled = gc.isenabled()
-    gc.disable()
+    if was_enabled:  # Otherwise another thread may end its pause now, and nothing would turn the collection on again.
+        gc.disable()
     try:
         yield
     finally:
