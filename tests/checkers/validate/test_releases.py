@@ -351,6 +351,35 @@ def test_chart_is_rendered_as_its_installed_release(each_helm: Path) -> None:
     assert_agreement(each_helm, "")
 
 
+def test_object_of_another_release_is_rejected(each_helm: Path) -> None:
+    prepare(Case([config_map("own")], [owned_by("other")], [config_map("a")]), each_helm)
+    result = crdkit("validate", "chart", "--against=cluster:")
+    assert (result.exit_code, "belongs to the release other" in result.stdout) == (1, True)
+    assert "invalid ownership metadata" in deploy(each_helm).stderr
+
+
+def test_upgrade_hooks_are_checked_although_no_object_exists(each_helm: Path) -> None:
+    spec = {"serviceAccountName": "later", "containers": [{"name": "a", "image": "a"}]}
+    pod = obj("Pod", "hook", metadata={"annotations": {"helm.sh/hook": "pre-upgrade"}}, spec=spec)
+    prepare(Case([config_map("old")], [], [pod, obj("ServiceAccount", "later")]), each_helm)
+    result = crdkit("validate", "chart", "--against=cluster:")
+    assert (result.exit_code, "ServiceAccount later" in result.stdout) == (1, True), result.output
+
+
+def test_values_of_a_failed_revision_do_not_count(each_helm: Path) -> None:
+    chart = [settings_of_release("x{{ .Values.a }}")]
+    prepare(Case(chart, [], chart), each_helm)
+    assert "immutable" in deploy(each_helm, "--set=a=1").stderr
+    assert_agreement(each_helm, "")
+
+
+@pytest.mark.parametrize("options", [[], ["--helm-option=--name-template=release-name"]])
+def test_release_may_have_the_name_of_the_placeholder(each_helm: Path, options: list[str]) -> None:
+    write_chart([settings_of_release("1")])
+    subprocess.run([each_helm, "install", "release-name", "chart"], check=True, capture_output=True)
+    assert crdkit("validate", "chart", "--against=cluster:", "--fail-on=unchecked", *options).exit_code == 0
+
+
 def test_one_of_several_releases_must_be_chosen(each_helm: Path) -> None:
     write_chart([settings_of_release("1")])
     for name in ("shop", "blog"):

@@ -64,7 +64,7 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
         )
         _add_uncompared(report, existing, current, fail_on_unchecked=options.fail_on_unchecked)
         _add_unrendered(report, current)
-        if options.clusters or _has_releases(existing):
+        if (options.clusters or _has_releases(existing)) and not releases.name_in(settings.helm_option):
             _add_unnamed_releases(report, current)
         report.add_release(kube)
         if not options.fail_on_unchecked:
@@ -204,7 +204,8 @@ def _add_unnamed_releases(report: Report, manifests: Manifests) -> None:
     for subject in report.checked:
         document = manifests.inputs[subject.number].document
         assert isinstance(document, Document)
-        if document.template and releases.DEFAULT_NAME in object_key(document.value).name:
+        is_unnamed = document.template and not document.origin.release
+        if is_unnamed and releases.DEFAULT_NAME in object_key(document.value).name:
             report.add_partial(subject, Unchecked(Reason.NOT_COMPARED, "the name of its release is not known"))
             report.add_hint("To find the existing objects of a release, add: --helm-option=--name-template=RELEASE")
 

@@ -115,20 +115,31 @@ def name_in(helm_option: Sequence[str]) -> str:
     return next(reversed(_NAME_FLAG.findall(" ".join(helm_option))), "")
 
 
-def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option: Sequence[str]) -> Release:
+def installed_key(document: Document) -> ReleaseKey | None:
+    """Return the release in a live cluster as whose upgrade an object was rendered, or None if there is none."""
+    name = document.origin.release
+    return ReleaseKey(document.release_namespace or DEFAULT_NAMESPACE, name) if name else None
+
+
+def find(
+    live: Sequence[JsonObject],
+    exported: Iterable[JsonObject],
+    helm_option: Sequence[str],
+    installed: ReleaseKey | None = None,
+) -> Release:
     """Return the release of a chart, given the ``live`` versions of its objects and all ``exported`` objects.
 
-    It is the one to which most of the live objects belong, among those with the name and namespace in ``helm_option``.
+    Unless the ``installed`` one is known, it is the one to which most of the live objects belong, among those with the
+    name and namespace in ``helm_option``.
     """
-    namespace = namespace_in(helm_option)
-    name = name_in(helm_option)
+    namespace, name = installed or (namespace_in(helm_option), name_in(helm_option))
     counts = Counter(
         key for key in map(key_of, live) if key and namespace in ("", key.namespace) and name in ("", key.name)
     )
     new_key = ReleaseKey(namespace or DEFAULT_NAMESPACE, name or DEFAULT_NAME)
     key = max(counts, key=counts.__getitem__, default=new_key)
     takes_ownership = bool(boolean_in(helm_option, "--take-ownership"))
-    if revision := _current_revision(key, exported):
+    if revision := current_revision(key, exported):
         parsed = documents.parse(string_at(revision, "manifest").encode(), "")
         manifests = [document.value for document in documents.objects(parsed)]
         is_full = isinstance(number := revision.get("version"), int) and number >= _MAX_HISTORY
@@ -138,7 +149,7 @@ def find(live: Sequence[JsonObject], exported: Iterable[JsonObject], helm_option
     return Release(key, None, is_client_side, takes_ownership, is_new=bool(name) and not counts)
 
 
-def _current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonObject | None:
+def current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonObject | None:
     """Return the record of a release's deployed revision, or else of its last failed one. None if it is unreadable."""
     secrets = {}
     for obj in exported:
@@ -146,10 +157,10 @@ def _current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonOb
         is_usable = is_record(obj) and labels.get("status") in ("deployed", "failed")
         if is_usable and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
             secrets[labels["status"] == "deployed", string_at(labels, "version").zfill(20)] = obj
-    return decode(secrets[max(secrets)]) if secrets else None
+    return _decode(secrets[max(secrets)]) if secrets else None
 
 
-def decode(secret: JsonObject) -> JsonObject | None:
+def _decode(secret: JsonObject) -> JsonObject | None:
     """Return the revision that Helm has recorded in a Secret, or None if that is malformed."""
     try:
         compressed = base64.b64decode(base64.b64decode(string_at(secret, "data", "release")))

@@ -7,6 +7,7 @@ from functools import cached_property
 from http import HTTPStatus
 from typing import Final
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
@@ -33,28 +34,28 @@ class InstalledReleases:
 
     def find(self, chart: str) -> InstalledRelease | None:
         """Return the release that a chart would upgrade, if there is one. Raises `NoInput` if there are several."""
-        of_chart = sorted({name for name, revision in self._revisions if _chart_of(revision) == chart})
+        of_chart = sorted(name for name, revision in self._revisions.items() if _chart_of(revision) == chart)
         if not self._name and len(of_chart) > 1:
             advice = "choose one with --helm-option=--name-template=NAME"
             raise NoInput(f"the cluster has several releases of this chart ({abbreviate(of_chart)}); {advice}")
         chosen = self._name or next(iter(of_chart), "")
-        revisions = [revision for name, revision in self._revisions if name == chosen]
-        if revisions:
+        if revision := self._revisions.get(chosen):
             self._notices.add(f"The chart {chart} is checked as an upgrade of the release {self._namespace}/{chosen}")
-            return InstalledRelease(chosen, has_values=any(revision.get("config") for revision in revisions))
+            return InstalledRelease(chosen, has_values=bool(revision.get("config")))
         if of_chart:
             others = f"not as an upgrade of {abbreviate(of_chart)}"
             self._notices.add(f"The chart {chart} is checked as an install of the new release {chosen}, {others}")
         return None
 
     @cached_property
-    def _revisions(self) -> list[tuple[str, JsonObject]]:
-        """The revisions that are deployed or have failed, each with the name of its release."""
-        found = []
-        for revision in filter(None, map(releases.decode, self._records())):
-            name = string_at(revision, "name")
-            if not names.dns1123_subdomain(name):  # It becomes a flag, whose value Helm runs as a template.
-                found.append((name, revision))
+    def _revisions(self) -> dict[str, JsonObject]:
+        """The revision from which Helm would upgrade each release, by the name of that release."""
+        found = {}
+        by_name = grouped(self._records(), lambda record: string_at(record, "metadata", "labels", "name"))
+        for name, records in by_name.items():
+            revision = releases.current_revision(releases.ReleaseKey(self._namespace, name), records)
+            if revision and not names.dns1123_subdomain(name):  # It becomes a flag, which Helm runs as a template.
+                found[name] = revision
         return found
 
     def _records(self) -> list[JsonObject]:

@@ -52,7 +52,8 @@ def read(cluster: LiveCluster, inputs: Sequence[Input], state: ClusterState) -> 
     reader.read_service_ranges(by_key)
     reader.check_webhooks(by_key)
     if any(document.origin.tool is Tool.HELM for document in manifests):
-        for key in sorted(set(filter(None, map(releases.key_of, found)))):
+        keys = {*map(releases.key_of, found), *map(releases.installed_key, manifests)}
+        for key in sorted(filter(None, keys)):
             found += reader.revisions(key)
         state.records.extend(filter(releases.is_record, found))
     by_name = {_file_name(cluster.source, obj): obj for obj in found}

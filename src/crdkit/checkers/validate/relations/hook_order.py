@@ -60,7 +60,7 @@ def _release_findings(release: Sequence[Step], others: Sequence[Step], exists: E
     old_subjects = {step.subject for step in old}
     foreign = {_target(step) for step in others if step.subject not in old_subjects}
     on_install = _missing(release, "install", foreign, exists)
-    if not old:
+    if not (old or release[0].document.origin.release):
         yield from on_install
         return
     remaining = {_target(step) for step in old if not hooks.is_temporary(step.document)}

@@ -7,7 +7,6 @@ from typing import ClassVar, Final, override
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.find import files
-from crdkit.checkers.manifests.options import InstalledRelease
 from crdkit.checkers.manifests.parse.documents import Document, DocumentError, Input, ProgramError
 from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE, defined_kind
 from crdkit.checkers.manifests.parse.origin import Origin, Tool
@@ -79,7 +78,8 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
         origin = origin._replace(tool=Tool.HELM, is_server_side=is_allowed and template.version_numbers(tree) >= (4, 0))
     find_release = tree.options.find_release
     installed = find_release(string_at(chart.metadata, "name")) if find_release else None
-    release = _release(tree, chart, value_set, origin.tool, installed)
+    origin = origin._replace(release=installed.name if installed else "")
+    release = _release(tree, chart, value_set, origin)
     # Read the chart and find Helm before any process is forked.
     schemas.prepared(tree, chart)
     programs.find(tree, "helm")
@@ -102,7 +102,7 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
     return other_tools.with_test_data_assumption(tree, build)
 
 
-def _release(tree: Tree, chart: Chart, value_set: ValueSet, tool: Tool, installed: InstalledRelease | None) -> Release:
+def _release(tree: Tree, chart: Chart, value_set: ValueSet, origin: Origin) -> Release:
     """Read the values and the files that Helm needs. Raises `NoInput`."""
     paths = value_set.paths
     others = value_files.read(tree, chart, value_set.others)
@@ -112,10 +112,10 @@ def _release(tree: Tree, chart: Chart, value_set: ValueSet, tool: Tool, installe
         other_values = list(filter(None, (alternatives.unset_in(defaults, values) for values in other_values)))
     given = flags.separate(tree.options.helm_option)
     given_values = [value_files.parse(value_files.named_file(tree, name), name) for name in given.value_files]
-    name_flags = [f"--name-template={installed.name}"] if installed else []
+    name_flags = [f"--name-template={origin.release}"] if origin.release else []
     return Release(
         chart=chart,
-        tool=tool,
+        tool=origin.tool,
         values=[*value_files.read(tree, chart, paths), *given_values],
         flags=["--include-crds", *given.others, *name_flags],
         file_parameters={key: value_files.named_file(tree, name) for key, name in given.file_parameters.items()},
