@@ -41,6 +41,11 @@ def test_arguments_are_those_that_a_shell_passes(arguments: str) -> None:
         ["sh", "-c", "#!/bin/sh\nset -euo pipefail\n# Start it.\nexec /manager \\\n  -v\n"],
         ["/sbin/tini", "--", "sh", "-c", "/manager -v"],
         ["sh", "-c", 'exec "$@"', "--", "/manager", "-v"],
+        ["tini", "-g", "-p", "SIGTERM", "--", "sh", "-c", "/manager -v"],
+        ["sh", "-c", "exec tini -- /manager -v"],
+        ["sh", "-c", "exec /usr/bin/env /manager -v"],
+        ["/tini", "--", "/manager", "-v"],
+        ["dumb-init", "--rewrite", "15:3", "env", "/manager", "-v"],
     ],
 )
 def test_ways_to_start_one_program(command: list[str]) -> None:
@@ -55,6 +60,8 @@ def test_ways_to_start_one_program(command: list[str]) -> None:
         "export A=b\n/manager",
         "A=b /manager",
         "exec env A=b /manager",
+        "exec /usr/bin/env -i /manager",
+        "sh -c '/manager -v'",
         ". /start.sh",
         "exit 1",
         "/migrate && /manager",
@@ -82,11 +89,20 @@ def test_script_that_does_more_is_rejected_unless_it_is_run_or_skipped(script: s
         ["/manager", "--shell", "/bin/sh", "-c", "config.yaml"],
         ["", "--shell", "bash", "-c", "config.yaml"],
         ["/manager", "run", "--", "sh", "-c", "worker x"],
-        ["env", "A=b", "sh", "-c", "exec /manager --a=$A"],
+        ["", "env", "--list"],
+        ["", "env", "list"],
+        ["env"],
     ],
 )
-def test_shell_among_the_arguments_of_a_program_is_passed_on(command: list[str]) -> None:
+def test_shell_or_launcher_that_starts_no_command_is_passed_on(command: list[str]) -> None:
     assert replaced_command(["manager"], command, {}) == command
+
+
+@pytest.mark.parametrize("command", [["env", "A=b", "sh", "-c", "/manager $A"], ["tini", "env", "-i", "/manager"]])
+def test_env_that_changes_variables_is_rejected_unless_it_is_run(command: list[str]) -> None:
+    with pytest.raises(ValueError, match="more than one program with plain arguments"):
+        replaced_command(["manager"], command, {})
+    assert replaced_command([f"/usr/bin/{command[0]}"], command, {}) == command
 
 
 def test_expansion_is_bounded() -> None:

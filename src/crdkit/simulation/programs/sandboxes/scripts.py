@@ -1,4 +1,4 @@
-"""Finds the command that a container starts from an inline script, as in ``sh -c 'exec /manager --port=$PORT'``.
+"""Finds the command that a container starts with a launcher or a script, as in ``sh -c 'exec /manager --port=$PORT'``.
 
 The script is read and never run, since only ``--exec`` may choose a program of the machine. The rules are those of
 https://pubs.opengroup.org/onlinepubs/9799919799/utilities/V3_chap02.html, for a script with one simple command.
@@ -7,15 +7,16 @@ https://pubs.opengroup.org/onlinepubs/9799919799/utilities/V3_chap02.html, for a
 import re
 import shlex
 from collections.abc import Mapping, Sequence
-from itertools import dropwhile
-from pathlib import PurePath
 from typing import Final
 
 from crdkit.simulation.programs.sandboxes.variables import MAX_LENGTH
 
 _SHELLS: Final = ("sh", "ash", "bash", "dash")
-_LAUNCHERS: Final = ("", "--", "busybox", "catatonit", "dumb-init", "env", "tini")
-"""The words that may precede a container's shell. The empty one stands for the image's entry point."""
+_INITS: Final = ("catatonit", "dumb-init", "tini")
+_INIT_OPTION: Final = re.compile(r"-.*|[0-9:]+|SIG\w+")
+"""An option of one of those, or its value. They are all about signals and exit codes."""
+_LAUNCHERS: Final = ("", "busybox", "env", *_INITS)
+"""The programs that only start another one. The empty name stands for the image's entry point."""
 _PREAMBLE: Final = re.compile(r"(?:\s|#[^\n]*+|set(?: +(?:-[euxo]++|pipefail|errexit|nounset))++ *+[;\n])*+")
 """The comments and the shell options before a command, which do not affect it."""
 _ASSIGNMENT: Final = re.compile(r"\w++=")
@@ -27,24 +28,47 @@ _UNQUOTED_PART: Final = re.compile(
 _QUOTED_PART: Final = re.compile(rf"""\\(?P<escaped>[$`"\\\n])|(?P<literal>[^$`\\]++|\\|\$\Z)|{_VARIABLE}""")
 _SET_AT_START: Final = ("EUID", "HOME", "PATH", "PPID", "PWD", "RANDOM", "UID")
 """The variables that a shell has although its container does not declare them."""
-_NOT_PROGRAMS: Final = (".", ":", "cd", "command", "env", "eval", "exit", "export", "set", "source", "trap", "unset")
-"""The commands whose arguments are not those of a program."""
+_NOT_PROGRAMS: Final = (".", ":", "cd", "command", "eval", "exit", "export", "set", "source", "trap", "unset")
+"""The built-in commands of a shell."""
 _UNCLEAR: Final = (
-    "the container's shell script is more than one program with plain arguments and variables, so the arguments are "
-    """not known. To replace the script, write --exec 'IMAGE#CONTAINER=sh -c "exec PROGRAM ARGUMENTS"'. """
+    "the container's command is more than one program with plain arguments and variables, so the arguments are "
+    """not known. To replace all of it, write --exec 'IMAGE#CONTAINER=sh -c "exec PROGRAM ARGUMENTS"'. """
     "To skip the container, write --exec 'IMAGE#CONTAINER=true'"
 )
 
 
 def replaced_command(program: Sequence[str], command: Sequence[str], variables: Mapping[str, str]) -> list[str]:
-    """Return the words whose first a ``program`` replaces: a container's ``command``, or the one in its script.
+    """Return the words whose first a ``program`` replaces: a container's ``command``, or the one that it starts.
 
-    Raises `ValueError` if the script does anything else, which the program would silently go without.
+    Raises `ValueError` if the command does anything else, which the program would silently go without.
     """
-    found = _script_and_parameters(command)
-    if not found or _needs_no_translation(program):
+    if _needs_no_translation(program):
         return list(command)
-    script, *parameters = found
+    words = _without_launchers(command)
+    if found := _script_and_parameters(words):
+        words = _without_launchers(_command_in(found[0], found[1:], variables))
+    elif not command[0]:  # A word such as env may be a subcommand of the image's program.
+        return list(command)
+    if (words[1:] and _base_name(words[0]) in _LAUNCHERS) or _script_and_parameters(words):
+        raise ValueError(_UNCLEAR)
+    return words
+
+
+def _without_launchers(command: Sequence[str]) -> list[str]:
+    """Return a command without words such as ``tini -g --`` at its start. An ``env`` that changes anything stays."""
+    start, launcher = 0, _base_name(command[0])
+    for index in range(1, len(command)):
+        word = command[index]
+        if word == "--" or (launcher in _INITS and _INIT_OPTION.fullmatch(word)):
+            continue
+        if launcher not in _LAUNCHERS or word.startswith("-") or _ASSIGNMENT.match(word):
+            break
+        start, launcher = index, _base_name(word)
+    return list(command[start:])
+
+
+def _command_in(script: str, parameters: Sequence[str], variables: Mapping[str, str]) -> list[str]:
+    """Return the words of a script's only command. Raises `ValueError` if it has anything else."""
     text = script.removeprefix(_preamble_of(script)).rstrip().removesuffix(";")
     text = text.removesuffix(" 2>&1")  # A container's log has both streams anyway.
     words = shlex.split(_Expansion(variables, parameters).unquoted(text))
@@ -55,10 +79,9 @@ def replaced_command(program: Sequence[str], command: Sequence[str], variables: 
     return words
 
 
-def _script_and_parameters(command: Sequence[str]) -> list[str]:
-    """Return what follows the options in ``sh -c SCRIPT`` or ``env bash -euo pipefail -c SCRIPT``, or else nothing."""
-    words = list(dropwhile(lambda word: word.rpartition("/")[2] in _LAUNCHERS, command))
-    if not (words and _is_shell(words[0])):  # A later shell is an argument of the program.
+def _script_and_parameters(words: Sequence[str]) -> Sequence[str]:
+    """Return what follows the options in ``sh -c SCRIPT`` or ``bash -euo pipefail -c SCRIPT``, or else nothing."""
+    if not _is_shell(words[0]):  # A later shell is an argument of the program.
         return []
     has_script = False
     for index in range(1, len(words)):
@@ -70,12 +93,18 @@ def _script_and_parameters(command: Sequence[str]) -> list[str]:
 
 
 def _needs_no_translation(program: Sequence[str]) -> bool:
-    """Return whether a program may be meant to run a container's script, or is ``true``, which skips a container."""
-    return PurePath(program[0]).name == "true" or any(_is_shell(word) or word.endswith(".sh") for word in program)
+    """Return whether a program may be meant to run a container's own command, or is ``true``, which skips that."""
+    name = _base_name(program[0])
+    is_launcher = name in _LAUNCHERS and len(program) == 1
+    return name == "true" or is_launcher or any(_is_shell(word) or word.endswith(".sh") for word in program)
 
 
 def _is_shell(word: str) -> bool:
-    return word.rpartition("/")[2] in _SHELLS
+    return _base_name(word) in _SHELLS
+
+
+def _base_name(word: str) -> str:
+    return word.rpartition("/")[2]
 
 
 def _preamble_of(script: str) -> str:
