@@ -279,6 +279,35 @@ def test_cache_is_kept_while_the_webhook_cannot_fill_it_again(server: Server, tm
         apps.function = case.convert
 
 
+def assert_cache_is_kept(apps: Apps, message: str) -> None:
+    """Check that the migration fails with a message, and does not write the CRD, which would restart its cache."""
+    before = apps.client.call("GET", f"{CRDS}/{apps.name}")
+    assert message in apps.migrate().stderr
+    assert apps.client.call("GET", f"{CRDS}/{apps.name}") == before
+
+
+def test_cache_is_kept_if_the_present_webhook_loses_a_value(server: Server, tmp_path: Path) -> None:
+    case = LOSSES["string-dropped"]
+    with stored_in_v1(server.url, tmp_path, case, lambda obj, api_version: obj | {"apiVersion": api_version}) as apps:
+        apps.release("v2", v1=True, v2=True)
+        assert cached_values(apps) == [case.before] * 2
+        apps.function = case.convert
+        assert_cache_is_kept(apps, "spec.x would be lost")
+
+
+def test_cache_is_kept_if_admission_rejects_the_dry_runs(server: Server, tmp_path: Path) -> None:
+    """Such a dry run does not show whether the webhook is up."""
+    with stored_in_v1(server.url, tmp_path, HARMLESS["duration"]) as apps:
+        rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": [f"{apps.singular}s"]}
+        policy = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]}
+        binding = {"policyName": apps.singular, "validationActions": ["Deny"]}
+        for plural, spec in (("validatingadmissionpolicies", policy), ("validatingadmissionpolicybindings", binding)):
+            path = f"/apis/admissionregistration.k8s.io/v1/{plural}"
+            apps.client.call("POST", path, {"metadata": {"name": apps.singular}, "spec": spec})
+        wait_until(lambda: "denied" in apps.migrate("--dry-run").stderr)
+        assert_cache_is_kept(apps, "denied")
+
+
 def test_dropped_label_is_a_loss(server: Server, tmp_path: Path) -> None:
     def drop_labels(obj: Json, api_version: str) -> Json:
         obj.get("metadata", {}).pop("labels", None)

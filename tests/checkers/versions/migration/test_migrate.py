@@ -104,6 +104,16 @@ def test_failed_write_keeps_stored_versions(server, api):
     assert run(server, "--dry-run")[:2] == (1, f"{NAME}: 1 object, stored as v1beta1, v1, to be stored as v1\n")
 
 
+def test_nothing_is_written_if_the_watch_cache_may_not_be_restarted(server, api):
+    server.apply(crd("v1beta1"))
+    create_kilns(api, 1)
+    webhook = {"conversionReviewVersions": ["v1"], "clientConfig": {"service": {"namespace": "a", "name": "a"}}}
+    server.apply(crd("v1", conversion={"strategy": "Webhook", "webhook": webhook}))
+    server.webhooks.convert("Kiln", lambda obj, api_version: obj | {"apiVersion": api_version})
+    server.faults.fail(403, verb="patch", kind="CustomResourceDefinition", times=None)
+    assert run(server, NAME, "--force")[:2] == (2, "")
+
+
 def test_keeps_fields_only_in_the_storage_version(server, api):
     """Writing through any other version, even the preferred one, would prune the field."""
 

@@ -25,6 +25,7 @@ from crdkit.apiserver.registry.delete_options import IGNORE_READ_ERRORS
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.checkers.manifests.parse.identity import entry_versions
 from crdkit.checkers.remote.client import ApiError, Client
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.migration.crds import (
     CRDS,
     ObjectReference,
@@ -124,33 +125,48 @@ class Migration:
         """Make the server convert the objects with the present webhook. Return "", or the reason why it has not.
 
         The server keeps its copies if the webhook fails for an object, since no client could list the objects then.
-        Only a served old version is sure to show such a failure. Without one, this acts only with ``force``.
+        Without ``force``, it also keeps them if the webhook loses a value, since the next write would store that loss.
+        Only a served old version is sure to show either. Without one, this acts only with ``force``.
+
+        Raises `ApiError` if the server rejects the request to discard its copies.
         """
         versions = [version for version in self._checked_versions if version != self._version]
         if force and not versions and stored_versions(self.crd) != [self._version]:
             versions = [self._version]
         if not (objects and versions and uses_webhook(self.crd)):
             return ""
-        convert = partial(self._conversion_failure, versions=versions)
-        with _in_parallel(convert, objects, self._listed(objects, versions)) as results:
-            for reference, failure in results:
-                if failure:
-                    return f"{reference}: {failure}"
-        try:
-            return "" if restart_watch_cache(self._client, self.crd) else "the server has not reacted"
-        except ApiError as error:
-            return str(error)
+        convert = partial(self._conversion_fault, versions=versions, force=force)
+        with _in_parallel(convert, objects, self._listed(objects, self._checked_versions)) as results:
+            for reference, fault in results:
+                if fault:
+                    return f"{reference}: {fault}"
+        return "" if restart_watch_cache(self._client, self.crd) else "the server has not reacted"
 
-    def _conversion_failure(self, reference: ObjectReference, listed: _Listed, *, versions: Sequence[str]) -> str:
-        """Return the server's error if it cannot write an object in some versions, or else ""."""
+    def _conversion_fault(
+        self, reference: ObjectReference, listed: _Listed, *, versions: Sequence[str], force: bool
+    ) -> str:
+        """Return why dry runs in some versions do not show that the webhook converts an object whole, or else ""."""
         try:
-            for version in versions:
-                obj = self._read(reference, version, listed)
-                write_dry_run(self._client, self._path(reference, version), obj, self._schemas[version])
+            dry_runs = self._dry_runs(reference, listed)
+            for version in set(versions) - dry_runs.keys():
+                self._try_conversion(reference, version, listed)
+            problems = () if force else self._check_values(reference, dry_runs, versions)
+            fault = next((problem.message for problem in problems if problem.severity is Severity.ERROR), "")
         except ApiError as error:
-            # `check` deals with the other errors, which say nothing about the webhook.
-            return str(error) if error.code == HTTPStatus.INTERNAL_SERVER_ERROR else ""
-        return ""
+            # After a conflict, another client has saved the object, which shows that the webhook responds.
+            is_harmless = self._is_deleted(error) or (error.code == HTTPStatus.CONFLICT and not listed)
+            fault = "" if is_harmless else _explain(error)
+        if fault and listed:  # The listed object may be outdated, or be a copy that an earlier webhook has made.
+            return self._conversion_fault(reference, {}, versions=versions, force=force)
+        return fault
+
+    def _try_conversion(self, reference: ObjectReference, version: str, listed: _Listed) -> None:
+        """Raise `ApiError` if an object cannot be converted to a version in which it is not stored."""
+        try:
+            self._dry_run(reference, version, self._read(reference, version, listed))
+        except ApiError as error:
+            if error.code not in REJECTED_CONTENT:  # The object need not be valid in that version.
+                raise
 
     def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[Problem, list[str]]:
         """Return the reasons why values or field managers could be lost, each with the objects that it applies to.
@@ -233,7 +249,7 @@ class Migration:
     def _check_object(self, reference: ObjectReference, listed: _Listed) -> list[Problem]:
         try:
             dry_runs = self._dry_runs(reference, listed)
-            problems = list(self._check_values(reference, dry_runs))
+            problems = list(self._check_values(reference, dry_runs, self._checked_versions))
         except ApiError as error:
             if listed and error.code == HTTPStatus.CONFLICT:
                 return self._check_object(reference, {})
@@ -244,10 +260,12 @@ class Migration:
         written = dry_runs[self._version]
         return [*problems, *map(Problem, self._check_managers(reference, {self._version: written.before}))]
 
-    def _check_values(self, reference: ObjectReference, dry_runs: Mapping[str, DryRun]) -> Iterator[Problem]:
-        """Yield the problems with an object's values, in each version that has a dry run. Raises `ApiError`."""
+    def _check_values(
+        self, reference: ObjectReference, dry_runs: Mapping[str, DryRun], versions: Sequence[str]
+    ) -> Iterator[Problem]:
+        """Yield the problems with an object's values, in those ``versions`` that have a dry run. Raises `ApiError`."""
         written = dry_runs[self._version]
-        for version in self._checked_versions:
+        for version in versions:
             if version not in dry_runs:
                 continue
             yield from find_changed_values(dry_runs[version], written)
@@ -266,18 +284,17 @@ class Migration:
           default of v1, it is not stored in v1.
         - Without a webhook, the dry run in the write version may already show that all values of v1 are kept.
         """
-
-        def dry_run(version: str, obj: JsonObject) -> DryRun:
-            return write_dry_run(self._client, self._path(reference, version), obj, self._schemas[version])
-
         objects = {version: self._read(reference, version, listed) for version in self._checked_versions}
-        written = dry_run(self._version, objects.pop(self._version))
+        written = self._dry_run(reference, self._version, objects.pop(self._version))
         dry_runs = {self._version: written}
         for version, obj in objects.items():
             is_covered = not uses_webhook(self.crd) and shows_all_values(written, obj)
             if not is_covered and with_defaults(obj, self._schemas[version]) == obj:
-                dry_runs[version] = dry_run(version, obj)
+                dry_runs[version] = self._dry_run(reference, version, obj)
         return dry_runs
+
+    def _dry_run(self, reference: ObjectReference, version: str, obj: JsonObject) -> DryRun:
+        return write_dry_run(self._client, self._path(reference, version), obj, self._schemas[version])
 
     def _check_managers(self, reference: ObjectReference, listed: _Listed) -> Sequence[str]:
         """Return the reasons why the field managers of an object could lose fields in the migration."""

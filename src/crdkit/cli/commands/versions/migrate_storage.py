@@ -21,8 +21,8 @@ class _Risk(Enum):
     """Why a CRD is not migrated by default."""
 
     LOSSES = auto()
-    UNREADABLE_OBJECTS = auto()
-    """These cannot be written with ``--force`` either."""
+    OBSTACLE = auto()
+    """Something that must be repaired, and not accepted with ``--force``."""
 
 
 @click.command(
@@ -108,18 +108,18 @@ def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force
         texts = (name, severity, _describe_objects(affected), problem.message, problem.detail)
         reporting.warn(": ".join(filter(None, texts)))
     risk = _advise(name, [problem.message for problem in problems])
-    if losses or any(problem.severity is Severity.ERROR for problem in problems):
-        return risk
-    if obstacle:
+    is_lossy = losses or any(problem.severity is Severity.ERROR for problem in problems)
+    if obstacle and (force or not is_lossy):
         reporting.warn(f"{name}: the server may write objects as an earlier webhook has converted them: {obstacle}")
-    return risk if obstacle else None
+        return _Risk.OBSTACLE
+    return risk if is_lossy else None
 
 
 def _advise(name: str, messages: list[str]) -> _Risk:
     """Print the remedy if the messages are about unreadable objects, and return the risk that they describe."""
     if advice := migrator.recovery_advice(messages):
         reporting.warn(f"{name}: {advice}")
-    return _Risk.UNREADABLE_OBJECTS if advice else _Risk.LOSSES
+    return _Risk.OBSTACLE if advice else _Risk.LOSSES
 
 
 def _describe_objects(names: list[str]) -> str:
