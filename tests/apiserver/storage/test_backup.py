@@ -117,6 +117,14 @@ async def test_backup_replaces_an_earlier_backup(tmp_path: Path) -> None:
     assert restore_directory(tmp_path / "backup", tmp_path / "b", replace=False) == 2
 
 
+def test_backup_keeps_the_log_of_a_truncated_store(tmp_path: Path) -> None:
+    (tmp_path / "state.db").touch()
+    (tmp_path / "state.db-wal").write_bytes(b"the latest writes")
+    with pytest.raises(Corrupted, match="has been truncated"):
+        back_up_directory(tmp_path, tmp_path / "backup.db")
+    assert (tmp_path / "state.db-wal").read_bytes() == b"the latest writes"
+
+
 async def test_restore_rejects_other_files(tmp_path: Path) -> None:
     with pytest.raises(StorageError, match=r"^there is no store in "):
         back_up_directory(tmp_path, tmp_path / "backup")

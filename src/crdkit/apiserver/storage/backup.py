@@ -51,6 +51,8 @@ def back_up_directory(directory: Path, file: Path) -> int:
     source = directory / connections.NAME
     if not lookup.may_exist(source):
         raise StorageError(f"there is no store in {directory}")
+    with connections.translated(source):
+        connections.reject_remains(source)
     with _opened(source) as connection:
         queries.check_is_store(connection, source)
     with _atomic_write(file, _BACKUP) as temporary, _created(temporary) as copy:

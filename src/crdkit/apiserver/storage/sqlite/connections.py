@@ -45,7 +45,7 @@ def create(path: Path) -> sqlite3.Connection:
     """Open the SQLite database for writing, and create or upgrade its tables. Raises `StorageError`."""
     with translated(path):
         own_files.check(path, own_files.ANY)  # SQLite itself rejects a file that is no database.
-        _reject_remains(path)
+        reject_remains(path)
         if not path.exists():
             _create_file(path)
         os.close(os.open(path, os.O_RDWR))  # SQLite would silently open an unwritable file as read-only.
@@ -74,7 +74,7 @@ def connect(path: Path) -> sqlite3.Connection:
     return connection
 
 
-def _reject_remains(path: Path) -> None:
+def reject_remains(path: Path) -> None:
     """Raise `Corrupted` if a store has lost its database, since SQLite would take it for a new one and drop its log."""
     log = path.with_name(f"{path.name}-wal")
     if path.exists() and path.stat().st_size < _HEADER_BYTES:
