@@ -163,6 +163,19 @@ async def test_caches_do_not_change_responses(seed, limit, monkeypatch):
         assert 0 < registry.find(*PODS).fields._bytes <= limit
 
 
+async def test_list_that_is_larger_than_its_cache_finds_its_first_items_there(monkeypatch):
+    monkeypatch.setattr(protobuf, "listed", LRUCache(4000))
+    async with running(DEFAULT) as registry:
+        for name in NAMES:
+            await create(Api(registry), PODS, name, random.Random(1))
+        body = (await read(registry, "list", PODS, "", WHOLE)).body
+        first = joined(await protobuf.render_list(DEFAULT, body))
+        cached = dict(protobuf.listed._entries)
+        assert joined(await protobuf.render_list(DEFAULT, body)) == first
+        assert 0 < len(cached) < len(NAMES)
+        assert all(protobuf.listed._entries[key] is entry for key, entry in cached.items())
+
+
 @pytest.mark.parametrize("version", ["v1", "v1beta1"])
 @pytest.mark.parametrize("count", [1, 300])
 async def test_metadata_list_is_the_same_item_by_item_as_whole(version, count):

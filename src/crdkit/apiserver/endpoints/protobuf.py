@@ -9,7 +9,7 @@ from itertools import batched
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.gocompat.lru import LRUCache
+from crdkit.apimachinery.gocompat.lru import ENTRY_OVERHEAD, LRUCache
 from crdkit.apimachinery.meta.offload import SMALL_JSON, run_by_size
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.protobuf import envelope
@@ -93,11 +93,17 @@ def _encode_events(kube: KubeVersion, lines: bytes) -> bytes:
 
 
 def _listed_messages(codec: Codec, documents: Iterable[bytes]) -> Iterator[bytes]:
-    """Yield the protobuf messages of stored objects of one kind, through the cache `listed`."""
+    """Yield the protobuf messages of stored objects of one kind, through the cache `listed`.
+
+    Those that do not fit beside the earlier ones are not cached. Each would evict one that the next list needs first.
+    """
+    room = listed.max_bytes
     for document in documents:
         # Only the kind and apiVersion precede the metadata. Events have them, but lists and messages do not.
         key = codec, sha256(document[document.index(b'"metadata":') :]).digest()
         if (message := listed.get(key)) is None:
             message = codec.encode(json.decode_own(document))
-            listed.put(key, message, len(message))
+            if len(message) + ENTRY_OVERHEAD <= room:
+                listed.put(key, message, len(message))
+        room -= len(message) + ENTRY_OVERHEAD
         yield message
