@@ -64,6 +64,8 @@ def test_ways_to_start_one_program(command: list[str]) -> None:
         "sh -c '/manager -v'",
         ". /start.sh",
         "exit 1",
+        "time /manager",
+        "exec -a name /manager",
         "/migrate && /manager",
         "/manager | tee log",
         "/manager --id=$(hostname)",

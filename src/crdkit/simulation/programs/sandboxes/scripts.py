@@ -28,8 +28,8 @@ _UNQUOTED_PART: Final = re.compile(
 _QUOTED_PART: Final = re.compile(rf"""\\(?P<escaped>[$`"\\\n])|(?P<literal>[^$`\\]++|\\|\$\Z)|{_VARIABLE}""")
 _SET_AT_START: Final = ("EUID", "HOME", "PATH", "PPID", "PWD", "RANDOM", "UID")
 """The variables that a shell has although its container does not declare them."""
-_NOT_PROGRAMS: Final = (".", ":", "cd", "command", "eval", "exit", "export", "set", "source", "trap", "unset")
-"""The built-in commands of a shell."""
+_NOT_PROGRAMS: Final = re.compile(r"[.:!]|cd|command|eval|exit|export|set|source|time|trap|unset|-.*")
+"""The built-in commands and keywords of a shell, and the options of ``exec``."""
 _UNCLEAR: Final = (
     "the container's command is more than one program with plain arguments and variables, so the arguments are "
     """not known. To replace all of it, write --exec 'IMAGE#CONTAINER=sh -c "exec PROGRAM ARGUMENTS"'. """
@@ -74,7 +74,7 @@ def _command_in(script: str, parameters: Sequence[str], variables: Mapping[str, 
     words = shlex.split(_Expansion(variables, parameters).unquoted(text))
     if words[:1] == ["exec"]:
         del words[0]
-    if not words or words[0] in _NOT_PROGRAMS or _ASSIGNMENT.match(text):
+    if not words or _NOT_PROGRAMS.fullmatch(words[0]) or _ASSIGNMENT.match(text):
         raise ValueError(_UNCLEAR)
     return words
 
