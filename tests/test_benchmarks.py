@@ -10,7 +10,6 @@ from benchmarks.__main__ import GROUPS, main, run_group
 from benchmarks.bench import Bench
 from benchmarks.inputs import builtin, custom
 from benchmarks.results import CPU, Measurement
-from scripts.support import ROOT
 
 SCALE = 0.01
 
@@ -39,8 +38,7 @@ def test_group_runs_to_its_end(group, programs):
     rows = results.rows(run_group(group, 1, SCALE, programs, peers.Peers()))
     assert rows
     assert all(row.small or not row.large.size for row in rows if " N" in row.name)
-    source = (ROOT / f"benchmarks/groups/{group}.py").read_text()
-    assert {name for name in targets.TARGETS if f'"{name}"' in source} <= {row.name for row in rows}
+    assert targets.TARGETS.get(group, {}).keys() <= {row.name for row in rows}
 
 
 @pytest.mark.slow

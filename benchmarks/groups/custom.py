@@ -26,6 +26,11 @@ async def _workload(config: JsonObject, run: Runner) -> None:
         await _without_webhook(run, kind, size)
     for kind, size in enumerate(run.bench.sizes(500), 2):
         await _with_webhook(run, kind, size)
+    await run.restart()  # The servers forget what the webhook has converted.
+    for kind, size in enumerate(run.bench.sizes(500), 2):
+        call = Call("GET", custom.collection(kind, "v2"), also=(429,))  # kube-apiserver fills its cache first.
+        async with run.timed("list N custom resources through a webhook, first after a restart", size):
+            await run.client.until(call, lambda listed: "items" in listed)
 
 
 async def _without_webhook(run: Runner, kind: int, size: int) -> None:
@@ -41,8 +46,8 @@ async def _with_webhook(run: Runner, kind: int, size: int) -> None:
     creates = (Call("POST", custom.collection(kind), custom.parcel(run.random, kind, number)) for number in range(size))
     await run.measure("create N custom resources that have a conversion webhook", size, creates)
     path = custom.collection(kind, "v2")
-    await _list(run, "through a webhook with resourceVersion=0", size, f"{path}?resourceVersion=0", 5)
-    await run.measure_each("list N custom resources through a webhook", size, [Call("GET", path)] * 3)
+    await _list(run, "that a webhook has converted, with resourceVersion=0", size, f"{path}?resourceVersion=0", 5)
+    await run.measure_each("list N custom resources that a webhook has converted", size, [Call("GET", path)] * 3)
     gets = (Call("GET", f"{path}/parcel-{number}") for number in range(size))
     await run.measure("get N custom resources through a webhook", size, gets)
 

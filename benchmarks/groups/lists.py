@@ -37,11 +37,12 @@ async def _workload(run: Runner) -> None:
         creates = (Call("POST", _pods(size), builtin.pod(run.random, number)) for number in range(size))
         await run.measure("create N pods in JSON", size, creates)
         await _lists(run, size, max(sizes) // size)
-    for name, query in (("watch N pods from the start", _WATCH), ("watch-list N pods", _WATCH_LIST)):
+    watches = ("watch N pods from the start", _WATCH, "a restart"), ("watch-list N pods", _WATCH_LIST, "two restarts")
+    for name, query, restart in watches:
         await run.restart()  # The pods have been read in protobuf.
         await _watch(run, _FEW, query, PROTOBUF)
         for size in sizes:
-            await run.measure("list N pods in JSON, first after a restart", size, [_list(size, "", JSON)])
+            await run.measure(f"list N pods in JSON, first after {restart}", size, [_list(size, "", JSON)])
             for form, accept in (("protobuf, first", PROTOBUF), ("protobuf, again", PROTOBUF), ("JSON", JSON)):
                 async with run.timed(f"{name} in {form}", size):
                     await _watch(run, size, query, accept)

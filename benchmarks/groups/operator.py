@@ -46,9 +46,10 @@ async def _workload(empty: Helper, run: Runner) -> None:
         urls = await _reconcile(run, creates)
         await _apply_and_list(run, kinds, urls)
         await _create_dependents(run, len(urls) // 2, owner)
-        await run.measure("delete N custom resources", len(urls), (Call("DELETE", url) for url in urls))
+        await run.measure("delete N that have a finalizer", len(urls), (Call("DELETE", url) for url in urls))
         patch = [{"op": "remove", "path": "/metadata/finalizers"}]
-        await run.measure("JSON patch of N", len(urls), (Call("PATCH", url, patch, JSON_PATCH) for url in urls))
+        removals = (Call("PATCH", url, patch, JSON_PATCH) for url in urls)
+        await run.measure("remove the last finalizer of N", len(urls), removals)
 
 
 def _create(run: Runner, kinds: Sequence[int], number: int, owner: JsonObject) -> Call:

@@ -33,7 +33,7 @@ async def _on_sqlite(size: int, run: Runner) -> None:
     backup, restored = bench.directory / f"backup-{size}.db", bench.directory / f"restored-{size}"
     bench.time("storage backup of N Secrets", size, ["crdkit", "storage", "backup", backup, "--data-dir", server.data])
     bench.time("storage restore of N Secrets", size, ["crdkit", "storage", "restore", backup, "--data-dir", restored])
-    bench.time("storage repair of N Secrets", size, ["crdkit", "storage", "repair", "--data-dir", restored])
+    bench.time("storage repair of N intact Secrets", size, ["crdkit", "storage", "repair", "--data-dir", restored])
 
 
 async def _writes(where: str, run: Runner) -> None:
