@@ -87,7 +87,7 @@ def test_skips_a_crd_that_is_not_established(server, api):
     assert run(server) == (0, "nothing to migrate\n", "")
 
 
-def test_failed_write_keeps_stored_versions(server, api):
+def test_webhook_that_is_down_keeps_stored_versions(server, api):
     server.apply(crd("v1beta1"))
     create_kilns(api, 1)
     conversion = {
@@ -96,8 +96,8 @@ def test_failed_write_keeps_stored_versions(server, api):
     }
     server.apply(crd("v1", conversion=conversion))
     code, out, err = run(server, NAME, "--force")
-    assert (code, out) == (1, f"{NAME}: 0 objects written\n")
-    assert f"{NAME}: default/k0: cannot read default/k0 from storage: conversion webhook for example.com/v1beta1" in err
+    assert (code, out) == (1, "")
+    assert "would be lost: cannot read default/k0 from storage: conversion webhook for " in err
     assert "cannot be migrated, even with --force; repair the conversion webhook" in err
     code, out, err = run(server, NAME)
     assert (code, out, err.splitlines()[-1]) == (1, "", "crdkit: nothing was written")

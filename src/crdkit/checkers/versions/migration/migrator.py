@@ -147,10 +147,13 @@ class Migration:
     ) -> str:
         """Return why dry runs in some versions do not show that the webhook converts an object whole, or else ""."""
         try:
-            dry_runs = self._dry_runs(reference, listed)
+            dry_runs = {} if force else self._dry_runs(reference, listed)
             for version in set(versions) - dry_runs.keys():
                 self._try_conversion(reference, version, listed)
-            problems = () if force else self._check_values(reference, dry_runs, versions)
+            # The copy in the write version may be faulty. It must not cast doubt on a round trip that keeps all values.
+            changed = [name for name, run in dry_runs.items() if not shows_all_values(run, run.before)]
+            old = [version for version in versions if version in changed]
+            problems = self._check_values(reference, dry_runs, old) if old else ()
             fault = next((problem.message for problem in problems if problem.severity is Severity.ERROR), "")
         except ApiError as error:
             # After a conflict, another client has saved the object, which shows that the webhook responds.
@@ -161,11 +164,11 @@ class Migration:
         return fault
 
     def _try_conversion(self, reference: ObjectReference, version: str, listed: _Listed) -> None:
-        """Raise `ApiError` if an object cannot be converted to a version in which it is not stored."""
+        """Raise `ApiError` if a dry run in some version fails, unless validation or admission rejects the object."""
         try:
             self._dry_run(reference, version, self._read(reference, version, listed))
         except ApiError as error:
-            if error.code not in REJECTED_CONTENT:  # The object need not be valid in that version.
+            if error.code not in REJECTED_CONTENT:
                 raise
 
     def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[Problem, list[str]]:

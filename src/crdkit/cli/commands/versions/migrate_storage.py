@@ -21,8 +21,10 @@ class _Risk(Enum):
     """Why a CRD is not migrated by default."""
 
     LOSSES = auto()
-    OBSTACLE = auto()
-    """Something that must be repaired, and not accepted with ``--force``."""
+    UNREADABLE_OBJECTS = auto()
+    """With ``--force``, only the other objects are written."""
+    OUTDATED_CACHE = auto()
+    """This holds even with ``--force``, since no check can say what would be lost."""
 
 
 @click.command(
@@ -67,7 +69,7 @@ def migrate_storage(
                 reporting.echo("nothing to migrate")
             ready = [migration for migration in migrations if _is_served(client, migration)]
             risks = {_report_losses(client, migration, dry_run=dry_run, force=force) for migration in ready} - {None}
-            if risks and not (force or dry_run):
+            if _Risk.OUTDATED_CACHE in risks or (risks and not (force or dry_run)):
                 advice = "; use --force to migrate and accept these losses" if risks == {_Risk.LOSSES} else ""
                 reporting.warn(f"crdkit: nothing was written{advice}")
                 sys.exit(1)
@@ -111,7 +113,7 @@ def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force
     is_lossy = losses or any(problem.severity is Severity.ERROR for problem in problems)
     if obstacle and (force or not is_lossy):
         reporting.warn(f"{name}: the server may write objects as an earlier webhook has converted them: {obstacle}")
-        return _Risk.OBSTACLE
+        return _Risk.OUTDATED_CACHE
     return risk if is_lossy else None
 
 
@@ -119,7 +121,7 @@ def _advise(name: str, messages: list[str]) -> _Risk:
     """Print the remedy if the messages are about unreadable objects, and return the risk that they describe."""
     if advice := migrator.recovery_advice(messages):
         reporting.warn(f"{name}: {advice}")
-    return _Risk.OBSTACLE if advice else _Risk.LOSSES
+    return _Risk.UNREADABLE_OBJECTS if advice else _Risk.LOSSES
 
 
 def _describe_objects(names: list[str]) -> str:

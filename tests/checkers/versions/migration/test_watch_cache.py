@@ -1,0 +1,80 @@
+"""A migration after a faulty release of the webhook has filled the watch cache, on a server that reads from that."""
+
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from crdkit.checkers.remote.client import Client
+from crdkit.checkers.remote.kubeconfig import load_context
+from crdkit.testing.server import Server
+from tests.support.checkers.migration import BOOLEAN, STRING, Apps, Json, struct
+from tests.support.conversion_webhook import conversion_webhook
+
+pytestmark = pytest.mark.slow
+
+SPEC = {"captain": "Ann", "heated": False}
+
+
+def keep_all(obj: Json, api_version: str) -> Json:
+    return obj | {"apiVersion": api_version}
+
+
+@pytest.fixture
+def server() -> Iterator[Server]:
+    with Server(controllers=False) as server:
+        yield server
+
+
+@pytest.fixture
+def apps(server: Server) -> Iterator[Apps]:
+    """Provide the objects ``a`` and ``b``, which are stored in v1."""
+    schema = {"spec": struct(captain=STRING, heated=BOOLEAN | {"default": True})}
+    with closing(Client(load_context([Path(server.kubeconfig)]))) as client:
+        apps = Apps(client, Path(server.kubeconfig), {"v1": schema, "v2": schema}, keep_all)
+        with conversion_webhook(lambda obj, version: apps.function(obj, version)) as apps.conversion:  # noqa: PLW0108
+            apps.release("v1", v1=True, v2=True)
+            for name in "ab":
+                apps.apply("deployer", "v1", name, spec=SPEC)
+            yield apps
+
+
+def cache_without(apps: Apps, field: str) -> None:
+    """Switch to v2 with a webhook that drops a field, and then correct the webhook."""
+
+    def drop(obj: Json, api_version: str) -> Json:
+        obj.get("spec", {}).pop(field, None)
+        return keep_all(obj, api_version)
+
+    apps.function = drop
+    apps.release("v2", v1=True, v2=True)
+    assert [apps.get(name)["spec"].get(field) for name in "ab"] == [None] * 2
+    apps.function = keep_all
+
+
+def test_corrected_webhook_is_not_blamed_for_a_zero_that_the_cache_lacks(apps: Apps) -> None:
+    cache_without(apps, "heated")
+    apps.assert_migrates()
+    assert apps.get()["spec"] == SPEC
+
+
+def test_one_forbidden_object_does_not_make_the_others_lose_values(server: Server, apps: Apps) -> None:
+    cache_without(apps, "captain")
+    server.faults.fail(403, verb="patch", kind=apps.singular.title(), name="b", times=None)
+    assert apps.migrate("--force").exit_code == 1
+    apps.release("v2", v1=True, v2=True)  # This empties the cache.
+    assert apps.get()["spec"] == SPEC
+
+
+def test_force_writes_nothing_from_the_cache_while_the_webhook_is_down(apps: Apps) -> None:
+    def fail(obj: Json, api_version: str) -> Json:
+        raise ConnectionError
+
+    cache_without(apps, "captain")
+    apps.function = fail
+    result = apps.migrate("--force")
+    assert (result.exit_code, result.stderr.splitlines()[-1]) == (1, "crdkit: nothing was written")
+    apps.function = keep_all
+    apps.assert_migrates()
+    assert apps.get()["spec"] == SPEC
