@@ -12,10 +12,10 @@ from typing import Final
 from crdkit.simulation.programs.sandboxes.variables import MAX_LENGTH
 
 _SHELLS: Final = ("sh", "ash", "bash", "dash")
-_INITS: Final = ("catatonit", "dumb-init", "tini")
+_INITS: Final = ("catatonit", "dumb-init", "tini", "tini-static")
 _INIT_OPTION: Final = re.compile(r"-.*|[0-9:]+|SIG\w+")
 """An option of one of those, or its value. They are all about signals and exit codes."""
-_LAUNCHERS: Final = ("", "busybox", "env", *_INITS)
+_LAUNCHERS: Final = ("", "busybox", "env", "nohup", *_INITS)
 """The programs that only start another one. The empty name stands for the image's entry point."""
 _PREAMBLE: Final = re.compile(r"(?:\s|#[^\n]*+|set(?: +(?:-[euxo]++|pipefail|errexit|nounset))++ *+[;\n])*+")
 """The comments and the shell options before a command, which do not affect it."""
