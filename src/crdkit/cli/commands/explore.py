@@ -121,8 +121,8 @@ def explore(
     --write-baseline, and guard against new ones with --baseline and --fail-on warning. Each finding gives the command
     that shows its run in a browser.
 
-    Exits with 1 if a finding reaches the --fail-on severity or leaves nothing to explore, 2 if the setup cannot work,
-    and otherwise 0.
+    Exits with 1 if a finding reaches the --fail-on severity or leaves nothing to explore, 2 if the setup cannot work
+    or the result cannot be trusted (as when --only selects no history), and otherwise 0.
     """
     reporting.require_unix("explore")
     try:
