@@ -107,6 +107,11 @@ def test_env_that_changes_variables_is_rejected_unless_it_is_run(command: list[s
     assert replaced_command([f"/usr/bin/{command[0]}"], command, {}) == command
 
 
+def test_shell_replaces_the_one_behind_a_launcher() -> None:
+    assert replaced_command(["sh"], ["tini", "--", "sh", "-c", "a; b"], {}) == ["sh", "-c", "a; b"]
+    assert replaced_command(["run.sh"], ["tini", "--", "/manager", "-v"], {}) == ["/manager", "-v"]
+
+
 def test_expansion_is_bounded() -> None:
     with pytest.raises(ValueError, match="longer than"):
         replaced_command(["manager"], ["sh", "-c", "/manager " + "$A" * 10_000], {"A": "a" * 100_000})

@@ -33,7 +33,7 @@ _NOT_PROGRAMS: Final = re.compile(r"[.:!]|cd|command|eval|exit|export|set|source
 _UNCLEAR: Final = (
     "the container's command is more than one program with plain arguments and variables, so the arguments are "
     """not known. To replace all of it, write --exec 'IMAGE#CONTAINER=sh -c "exec PROGRAM ARGUMENTS"'. """
-    "To skip the container, write --exec 'IMAGE#CONTAINER=true'"
+    "To skip an init container, write --exec 'IMAGE#CONTAINER=true'"
 )
 
 
@@ -42,9 +42,12 @@ def replaced_command(program: Sequence[str], command: Sequence[str], variables: 
 
     Raises `ValueError` if the command does anything else, which the program would silently go without.
     """
-    if _needs_no_translation(program):
+    name = _base_name(program[0])
+    if name == "true" or (name in _LAUNCHERS and len(program) == 1):  # This skips the container, or runs its launcher.
         return list(command)
     words = _without_launchers(command)
+    if any(_is_shell(word) or word.endswith(".sh") for word in program):  # It may be meant to run the script.
+        return words if command[0] else list(command)
     if found := _script_and_parameters(words):
         words = _without_launchers(_command_in(found[0], found[1:], variables))
     elif not command[0]:  # A word such as env may be a subcommand of the image's program.
@@ -90,13 +93,6 @@ def _script_and_parameters(words: Sequence[str]) -> Sequence[str]:
         elif not re.fullmatch("-[a-z]*o", words[index - 1]):
             return words[index:] if has_script else []  # Without -c, this is the file of a script.
     return []
-
-
-def _needs_no_translation(program: Sequence[str]) -> bool:
-    """Return whether a program may be meant to run a container's own command, or is ``true``, which skips that."""
-    name = _base_name(program[0])
-    is_launcher = name in _LAUNCHERS and len(program) == 1
-    return name == "true" or is_launcher or any(_is_shell(word) or word.endswith(".sh") for word in program)
 
 
 def _is_shell(word: str) -> bool:
