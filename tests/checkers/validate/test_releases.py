@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
+from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.validate import releases
 from crdkit.testing import Server
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
@@ -22,6 +23,7 @@ pytestmark = [pytest.mark.slow, needs_kubectl]
 
 Manifest = dict[str, Any]
 SCALE = "scale deployment a --replicas=2"
+MEMBER = next(documents.objects(documents.parse(b"{apiVersion: v1, kind: ConfigMap}", "a.yaml")))
 NO_NAME = "resource name may not be empty"
 RULES = [{"rule": "self.size >= oldSelf.size"}, {"rule": "!has(oldSelf.zone) || has(self.zone)"}]
 SPEC = {
@@ -358,6 +360,21 @@ def test_object_of_another_release_is_rejected(each_helm: Path) -> None:
     assert "invalid ownership metadata" in deploy(each_helm).stderr
 
 
+def test_install_does_not_take_the_object_of_another_charts_release(each_helm: Path) -> None:
+    write_chart([config_map("a")])
+    subprocess.run([each_helm, "install", "other", "chart"], check=True, capture_output=True)
+    write({"chart/Chart.yaml": {"apiVersion": "v2", "name": "b", "version": "1.0.0"}})
+    result = crdkit("validate", "chart", "--against=cluster:")
+    assert (result.exit_code, "belongs to the release other" in result.stdout) == (1, True)
+    assert "invalid ownership metadata" in deploy(each_helm).stderr
+
+
+def test_chart_that_cannot_be_rendered_as_an_upgrade_fails(each_helm: Path) -> None:
+    prepare(Case([config_map("a")], [], [config_map("a")]), each_helm)
+    write({"chart/templates/b.yaml": '{{ if .Release.IsUpgrade }}{{ fail "no way up" }}{{ end }}'})
+    assert_agreement(each_helm, "no way up")
+
+
 def test_upgrade_hooks_are_checked_although_no_object_exists(each_helm: Path) -> None:
     spec = {"serviceAccountName": "later", "containers": [{"name": "a", "image": "a"}]}
     pod = obj("Pod", "hook", metadata={"annotations": {"helm.sh/hook": "pre-upgrade"}}, spec=spec)
@@ -437,11 +454,11 @@ def test_object_of_an_unknown_release_is_checked_in_part(each_helm: Path, agains
     ],
 )
 def test_release_is_that_of_most_objects(helm_option: list[str], expected: tuple[str, str]) -> None:
-    assert releases.find([owned_by("a"), owned_by("b"), owned_by("b")], [], helm_option).key == expected
+    assert releases.find(MEMBER, [owned_by("a"), owned_by("b"), owned_by("b")], [], helm_option).key == expected
 
 
 @pytest.mark.parametrize("text", ["", "a", "WVE9PQ=="])
 def test_malformed_record_counts_as_missing(text: str) -> None:
     metadata = {"namespace": "default", "labels": {"name": "a", "status": "deployed"}}
     secret = obj("Secret", "a", metadata=metadata, type="helm.sh/release.v1", data={"release": text})
-    assert releases.find([owned_by("a")], [secret], []).manifests is None
+    assert releases.find(MEMBER, [owned_by("a")], [secret], []).manifests is None

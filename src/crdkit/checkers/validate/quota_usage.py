@@ -31,8 +31,7 @@ def adds_record(release: Sequence[Step], state: ClusterState, settings: Settings
     if not (uses_secrets and is_sent_by_helm(release[0].document, settings)):
         return False
     live = [state.objects[step.key] for step in release if step.key in state.objects]
-    installed = releases.installed_key(release[0].document)
-    return not releases.find(live, state.records, settings.helm_option, installed).has_full_history
+    return not releases.find(release[0].document, live, state.records, settings.helm_option).has_full_history
 
 
 class QuotaUsage:

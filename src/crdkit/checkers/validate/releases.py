@@ -10,7 +10,7 @@ import base64
 import re
 import zlib
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
@@ -122,20 +122,20 @@ def installed_key(document: Document) -> ReleaseKey | None:
 
 
 def find(
-    live: Sequence[JsonObject],
-    exported: Iterable[JsonObject],
-    helm_option: Sequence[str],
-    installed: ReleaseKey | None = None,
+    member: Document, live: Sequence[JsonObject], exported: Collection[JsonObject], helm_option: Sequence[str]
 ) -> Release:
-    """Return the release of a chart, given the ``live`` versions of its objects and all ``exported`` objects.
+    """Return the release of a chart, given one ``member`` of it, its ``live`` objects and all ``exported`` objects.
 
-    Unless the ``installed`` one is known, it is the one to which most of the live objects belong, among those with the
-    name and namespace in ``helm_option``.
+    Unless the installed one is known, it is the one to which most of the live objects belong, among those with the name
+    and namespace in ``helm_option``. Without a name, a release that is recorded as another chart's does not count.
     """
-    namespace, name = installed or (namespace_in(helm_option), name_in(helm_option))
+    namespace, name = installed_key(member) or (namespace_in(helm_option), name_in(helm_option))
     counts = Counter(
         key for key in map(key_of, live) if key and namespace in ("", key.namespace) and name in ("", key.name)
     )
+    for candidate in [] if name else list(counts):
+        if chart_of(current_revision(candidate, exported)) not in ("", member.origin.chart):
+            del counts[candidate]
     new_key = ReleaseKey(namespace or DEFAULT_NAMESPACE, name or DEFAULT_NAME)
     key = max(counts, key=counts.__getitem__, default=new_key)
     takes_ownership = bool(boolean_in(helm_option, "--take-ownership"))
@@ -158,6 +158,11 @@ def current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonObj
         if is_usable and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
             secrets[labels["status"] == "deployed", string_at(labels, "version").zfill(20)] = obj
     return _decode(secrets[max(secrets)]) if secrets else None
+
+
+def chart_of(revision: JsonObject | None) -> str:
+    """Return the name of the chart in the record of a revision, or "" if there is none."""
+    return string_at(revision, "chart", "metadata", "name")
 
 
 def _decode(secret: JsonObject) -> JsonObject | None:

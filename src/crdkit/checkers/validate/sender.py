@@ -82,8 +82,7 @@ class Sender:
         if label not in self._releases:
             keys = [other.key for other in self._plan.steps if other.is_input and other.document.origin.label == label]
             live = [exported[key] for key in keys if key in exported]
-            installed = releases.installed_key(step.document)
-            self._releases[label] = releases.find(live, exported.values(), self._settings.helm_option, installed)
+            self._releases[label] = releases.find(step.document, live, exported.values(), self._settings.helm_option)
         return self._releases[label]
 
     async def validate(self, step: Step, *, store: bool = False) -> placeholders.Outcome:

@@ -46,6 +46,8 @@ class Origin(NamedTuple):
     """Whether the tool uses server-side apply, as Helm 4 does by default."""
     is_stream: bool = False
     """Whether the object comes from a pipe, and so has been rendered already."""
+    chart: str = ""
+    """The name in Chart.yaml, if the object comes from a chart."""
     release: str = ""
     """The name of the release that a chart upgrades, if that was found in a live cluster."""
 

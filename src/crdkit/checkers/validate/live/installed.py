@@ -34,7 +34,7 @@ class InstalledReleases:
 
     def find(self, chart: str) -> InstalledRelease | None:
         """Return the release that a chart would upgrade, if there is one. Raises `NoInput` if there are several."""
-        of_chart = sorted(name for name, revision in self._revisions.items() if _chart_of(revision) == chart)
+        of_chart = sorted(name for name, revision in self._revisions.items() if releases.chart_of(revision) == chart)
         if not self._name and len(of_chart) > 1:
             advice = "choose one with --helm-option=--name-template=NAME"
             raise NoInput(f"the cluster has several releases of this chart ({abbreviate(of_chart)}); {advice}")
@@ -71,7 +71,3 @@ class InstalledReleases:
             if error.code != HTTPStatus.FORBIDDEN:
                 raise
             return []  # The objects that have a made-up name then count as checked only in part.
-
-
-def _chart_of(revision: JsonObject) -> str:
-    return string_at(revision, "chart", "metadata", "name")

@@ -53,7 +53,7 @@ def test_objects_are_attributed_to_their_templates() -> None:
         "c": ("chart/crds/b.yaml", 1),
         "d": ("chart/charts/db/templates/d.yaml", 1),
     }
-    origin = Origin("chart", Overlay("chart"), Tool.CHART)
+    origin = Origin("chart", Overlay("chart"), Tool.CHART, chart="shop")
     assert ({it.origin for _, it in manifests.inputs}, manifests.depends_on_version) == ({origin}, True)
     assert skipped(manifests) == {
         "chart/templates/none.yaml": "not known to render with these values",

@@ -77,9 +77,12 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
         is_allowed = flags.boolean_in(tree.options.helm_option, "--server-side") is not False
         origin = origin._replace(tool=Tool.HELM, is_server_side=is_allowed and template.version_numbers(tree) >= (4, 0))
     find_release = tree.options.find_release
-    installed = find_release(string_at(chart.metadata, "name")) if find_release else None
-    origin = origin._replace(release=installed.name if installed else "")
-    release = _release(tree, chart, value_set, origin)
+    name = string_at(chart.metadata, "name")
+    installed = find_release(name) if find_release else None
+    origin = origin._replace(chart=name, release=installed.name if installed else "")
+    is_guess = value_set.is_guess and not flags.sets_values(tree.options.helm_option)
+    lacks_values = is_guess and installed and installed.has_values
+    release = replace(_release(tree, chart, value_set, origin), is_known_upgrade=bool(installed and not lacks_values))
     # Read the chart and find Helm before any process is forked.
     schemas.prepared(tree, chart)
     programs.find(tree, "helm")
@@ -87,12 +90,11 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
         file=chart.file,
         sources=[chart.file, directory / VALUES, *paths, *map(files.real, paths)],
         chart_files=chart.files,
-        chart=RenderedChart(tree.name(chart.file), string_at(chart.metadata, "name"), origin.overlay),
+        chart=RenderedChart(tree.name(chart.file), name, origin.overlay),
         origin=origin,
         release=release,
+        unchecked=[_RELEASE_HAS_VALUES] if lacks_values else [],
     )
-    if installed and installed.has_values and not (paths or flags.sets_values(tree.options.helm_option)):
-        build = replace(build, unchecked=[_RELEASE_HAS_VALUES])
     if any("sops" in document.value for document in release.value_documents):
         return replace(build, assumption=Unchecked(Reason.NEEDS_CLUSTER, "its values are encrypted with SOPS"))
     if not value_set.is_guess or directory in tree.named:

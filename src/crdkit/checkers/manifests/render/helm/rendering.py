@@ -48,6 +48,8 @@ class Release:
     """Whether ``values`` are only a guess, so that the chart's user may supply more."""
     other_values: Sequence[JsonObject] = ()
     """The values in the chart's other value files, which may be meant to be combined with ``values``."""
+    is_known_upgrade: bool = False
+    """Whether a live cluster has the release, and Helm would take no values from that."""
 
     @property
     def value_documents(self) -> list[Document]:
@@ -284,7 +286,10 @@ class HelmRun:
         return result
 
     def _upgraded(self, command: Command, installed: list[Document]) -> list[Document] | None:
-        """Return the objects that an upgrade renders, or None if Helm fails or they cannot differ from an install."""
+        """Return the objects that an upgrade renders, or None if Helm fails or they cannot differ from an install.
+
+        Raises `ProgramError` if the upgrade of an installed release is sure to fail.
+        """
         has_crds = self._chart.has_crds or any(defined_kind(document.value).kind for document in installed)
         crds = self._tree.options.installed_crds if has_crds else None
         if crds and installed_crds.may_read_crds(command):
@@ -296,6 +301,9 @@ class HelmRun:
         result = upgrade.try_run(self._tree)
         if isinstance(result, list):
             return result
+        may_work = self._assumptions or alternatives.LOOKUP.search(self._chart.templates)
+        if self._release.is_known_upgrade and not may_work:
+            raise result
         if not crds:
             detail = "rendered as an install, not an upgrade"
             self._unchecked.append(Unchecked(Reason.NOT_APPLICABLE, detail, str(result)))
