@@ -109,6 +109,7 @@ def test_env_that_changes_variables_is_rejected_unless_it_is_run(command: list[s
 
 def test_shell_replaces_the_one_behind_a_launcher() -> None:
     assert replaced_command(["sh"], ["tini", "--", "sh", "-c", "a; b"], {}) == ["sh", "-c", "a; b"]
+    assert replaced_command(["sh"], ["env", "/start.sh"], {}) == ["env", "/start.sh"]
     assert replaced_command(["run.sh"], ["tini", "--", "/manager", "-v"], {}) == ["/manager", "-v"]
 
 

@@ -47,7 +47,8 @@ def replaced_command(program: Sequence[str], command: Sequence[str], variables: 
         return list(command)
     words = _without_launchers(command)
     if any(_is_shell(word) or word.endswith(".sh") for word in program):  # It may be meant to run the script.
-        return words if command[0] else list(command)
+        lacks_input = len(program) == 1 and _is_shell(name) and not _is_shell(words[0])  # It would do nothing.
+        return words if command[0] and not lacks_input else list(command)
     if found := _script_and_parameters(words):
         words = _without_launchers(_command_in(found[0], found[1:], variables))
     elif not command[0]:  # A word such as env may be a subcommand of the image's program.
