@@ -78,3 +78,39 @@ def test_force_writes_nothing_from_the_cache_while_the_webhook_is_down(apps: App
     apps.function = keep_all
     apps.assert_migrates()
     assert apps.get()["spec"] == SPEC
+
+
+def test_force_migrates_an_object_that_cannot_be_converted_to_the_old_version(apps: Apps) -> None:
+    def only_up(obj: Json, api_version: str) -> Json:
+        if obj.get("spec", {}).get("captain") == "Bob" and api_version.endswith("/v1"):
+            raise ConnectionError
+        return keep_all(obj, api_version)
+
+    apps.release("v2", v1=True, v2=True)
+    apps.function = only_up
+    apps.apply("deployer", "v2", "0", spec={"captain": "Bob"})
+    assert (apps.migrate().exit_code, apps.migrate("--force").exit_code) == (1, 0)
+    assert apps.stored_versions() == ["v2"]
+
+
+def test_force_writes_nothing_from_the_cache_after_a_failed_list(server: Server, apps: Apps) -> None:
+    cache_without(apps, "captain")
+    server.faults.fail(500, verb="list", kind=apps.singular.title(), times=2)  # One list in each version.
+    apps.migrate("--force")
+    apps.release("v2", v1=True, v2=True)  # This empties the cache.
+    assert apps.get()["spec"] == SPEC
+
+
+def test_cache_is_kept_if_the_webhook_forgets_a_zero_that_it_always_returns(apps: Apps) -> None:
+    def forget(obj: Json, api_version: str) -> Json:
+        """Convert as Go does if v1 has a plain bool, v2 has a pointer, and nothing copies the field."""
+        obj.get("spec", {}).pop("heated", None)
+        if "spec" in obj and api_version.endswith("/v1"):
+            obj["spec"]["heated"] = False
+        return keep_all(obj, api_version)
+
+    apps.release("v2", v1=True, v2=True)
+    assert [apps.get(name)["spec"] for name in "ab"] == [SPEC] * 2
+    apps.function = forget
+    assert apps.migrate().exit_code == 1
+    assert apps.get()["spec"] == SPEC

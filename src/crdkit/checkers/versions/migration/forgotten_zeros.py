@@ -11,7 +11,7 @@ from http import HTTPStatus
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apiserver.registry.encoding.patch_types import JSON_PATCH
 from crdkit.checkers.comparison import is_empty_or_zero, show
 from crdkit.checkers.remote.client import ApiError, Client
@@ -38,13 +38,36 @@ def find_forgotten_zeros(
     for path, value, schema in _moved_zeros(dry_run, written.schema):
         # A webhook may move a field within the spec or the status, but hardly from one to the other.
         candidates = [default for default in defaults if (default.path[0] == "status") == (path[0] == "status")]
-        target = f"{url}/status" if has_status and path[0] == "status" else url
-        if candidates and not _keeps_other_value(client, target, dry_run, path, schema):
+        if candidates and not _keeps_other_value(
+            client, _target(url, path, has_status=has_status), dry_run, path, schema
+        ):
             names = " or ".join(dict.fromkeys(format_path(paths.any_items(default.path)) for default in candidates))
             yield Problem(
                 f"{format_path(paths.any_items(path))} may be replaced by the default of {names}",
                 f"it is {show(value)}, and no dry run shows that the webhook converts it",
             )
+
+
+def with_converted_zeros(client: Client, url: str, dry_run: DryRun, written: DryRun, *, has_status: bool) -> DryRun:
+    """Return ``written`` with just those zeros that the present webhook converts, in the fields that have a default.
+
+    Its object is the server's cached copy, which an earlier webhook may have made. The arguments are those of
+    `find_forgotten_zeros`.
+    """
+    obj = written.before
+    for path, value in paths.scalars(dry_run.before):
+        old, new = _declared(dry_run.schema, path), _declared(written.schema, path)
+        if not (old and new and new.has_default and not is_empty_or_zero(new.default) and is_empty_or_zero(value)):
+            continue
+        is_kept = _keeps_other_value(client, _target(url, path, has_status=has_status), dry_run, path, old)
+        if is_kept is not None:
+            obj = paths.replace(obj, path, value if is_kept else ABSENT)
+    return written._replace(before=obj)
+
+
+def _target(url: str, path: FieldPath, *, has_status: bool) -> str:
+    """Return the URL path through which a field of the object at ``url`` is written."""
+    return f"{url}/status" if has_status and path[0] == "status" else url
 
 
 def _moved_zeros(dry_run: DryRun, new_schema: Structural) -> Iterator[tuple[FieldPath, Json, Structural]]:
@@ -68,8 +91,9 @@ def _declared(root: Structural, path: FieldPath) -> Structural | None:
     return schema
 
 
-def _keeps_other_value(client: Client, url: str, dry_run: DryRun, path: FieldPath, schema: Structural) -> bool:
-    """Return whether a field survives a dry run with a value that is no zero. That is false if none is accepted."""
+def _keeps_other_value(client: Client, url: str, dry_run: DryRun, path: FieldPath, schema: Structural) -> bool | None:
+    """Return whether a field survives a dry run with a value that is no zero, or None if no such value is accepted."""
+    is_kept = None
     version = dry_run.before["metadata"]["resourceVersion"]
     unchanged = {"op": "replace", "path": "/metadata/resourceVersion", "value": version}
     url += f"?dryRun=All&fieldManager={FIELD_MANAGER}"
@@ -84,6 +108,6 @@ def _keeps_other_value(client: Client, url: str, dry_run: DryRun, path: FieldPat
             if error.code not in (*REJECTED_CONTENT, HTTPStatus.INTERNAL_SERVER_ERROR):
                 raise
         else:
-            if not is_empty_or_zero(paths.get(after, path)):
-                return True
-    return False
+            if is_kept := not is_empty_or_zero(paths.get(after, path)):
+                break
+    return is_kept

@@ -43,7 +43,7 @@ from crdkit.checkers.versions.migration.crds import (
     write_version,
 )
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
-from crdkit.checkers.versions.migration.forgotten_zeros import find_forgotten_zeros
+from crdkit.checkers.versions.migration.forgotten_zeros import find_forgotten_zeros, with_converted_zeros
 from crdkit.checkers.versions.migration.lost_values import (
     DryRun,
     Problem,
@@ -124,9 +124,9 @@ class Migration:
     def discard_earlier_conversions(self, objects: Sequence[ObjectReference], *, force: bool) -> str:
         """Make the server convert the objects with the present webhook. Return "", or the reason why it has not.
 
-        The server keeps its copies if the webhook fails for an object, since no client could list the objects then.
-        Without ``force``, it also keeps them if the webhook loses a value, since the next write would store that loss.
-        Only a served old version is sure to show either. Without one, this acts only with ``force``.
+        The server keeps its copies if the webhook fails for an object, since no client could list the objects then, or
+        if it loses a value, since the next write would store that loss. Only a served old version is sure to show
+        either. With ``force``, no such version is needed, and it is enough that the webhook converts one object.
 
         Raises `ApiError` if the server rejects the request to discard its copies.
         """
@@ -137,9 +137,10 @@ class Migration:
             return ""
         convert = partial(self._conversion_fault, versions=versions, force=force)
         with _in_parallel(convert, objects, self._listed(objects, self._checked_versions)) as results:
-            for reference, fault in results:
-                if fault:
-                    return f"{reference}: {fault}"
+            faults = (fault and f"{reference}: {fault}" for reference, fault in results)
+            first = next(faults if force else filter(None, faults), "")
+            if first and (not force or all(faults)):
+                return first
         return "" if restart_watch_cache(self._client, self.crd) else "the server has not reacted"
 
     def _conversion_fault(
@@ -150,10 +151,7 @@ class Migration:
             dry_runs = {} if force else self._dry_runs(reference, listed)
             for version in set(versions) - dry_runs.keys():
                 self._try_conversion(reference, version, listed)
-            # The copy in the write version may be faulty. It must not cast doubt on a round trip that keeps all values.
-            changed = [name for name, run in dry_runs.items() if not shows_all_values(run, run.before)]
-            old = [version for version in versions if version in changed]
-            problems = self._check_values(reference, dry_runs, old) if old else ()
+            problems = self._check_present_webhook(reference, dry_runs)
             fault = next((problem.message for problem in problems if problem.severity is Severity.ERROR), "")
         except ApiError as error:
             # After a conflict, another client has saved the object, which shows that the webhook responds.
@@ -162,6 +160,15 @@ class Migration:
         if fault and listed:  # The listed object may be outdated, or be a copy that an earlier webhook has made.
             return self._conversion_fault(reference, {}, versions=versions, force=force)
         return fault
+
+    def _check_present_webhook(self, reference: ObjectReference, dry_runs: Mapping[str, DryRun]) -> Iterator[Problem]:
+        """Yield the problems with an object's values that are not due to its cached copy. Raises `ApiError`."""
+        for version, dry_run in dry_runs.items():
+            if version != self._version:
+                path, is_split = self._path(reference, version), has_status(self.crd, version)
+                cached = dry_runs[self._version]
+                written = with_converted_zeros(self._client, path, dry_run, cached, has_status=is_split)
+                yield from self._check_values(reference, {version: dry_run, self._version: written}, [version])
 
     def _try_conversion(self, reference: ObjectReference, version: str, listed: _Listed) -> None:
         """Raise `ApiError` if a dry run in some version fails, unless validation or admission rejects the object."""

@@ -2,6 +2,7 @@
 
 import contextlib
 import sys
+from collections.abc import Mapping
 from enum import Enum, auto
 from functools import partial
 from pathlib import Path
@@ -23,8 +24,8 @@ class _Risk(Enum):
     LOSSES = auto()
     UNREADABLE_OBJECTS = auto()
     """With ``--force``, only the other objects are written."""
-    OUTDATED_CACHE = auto()
-    """This holds even with ``--force``, since no check can say what would be lost."""
+    UNKNOWN_LOSSES = auto()
+    """The objects cannot be listed, or the server has outdated copies of them. This holds even with ``--force``."""
 
 
 @click.command(
@@ -68,15 +69,24 @@ def migrate_storage(
             if not migrations:
                 reporting.echo("nothing to migrate")
             ready = [migration for migration in migrations if _is_served(client, migration)]
-            risks = {_report_losses(client, migration, dry_run=dry_run, force=force) for migration in ready} - {None}
-            if _Risk.OUTDATED_CACHE in risks or (risks and not (force or dry_run)):
-                advice = "; use --force to migrate and accept these losses" if risks == {_Risk.LOSSES} else ""
-                reporting.warn(f"crdkit: nothing was written{advice}")
-                sys.exit(1)
+            risks = {migration: _report_losses(client, migration, dry_run=dry_run, force=force) for migration in ready}
+            if not dry_run:
+                ready = _accepted(risks, force=force)
             results = [_migrate(client, migration, dry_run=dry_run, force=force) for migration in ready]
     except (ConfigError, ApiError, Unreachable) as error:
         reporting.fail(str(error))
     sys.exit(0 if all(results) and ready == migrations else 1)
+
+
+def _accepted(risks: Mapping[Migration, _Risk | None], *, force: bool) -> list[Migration]:
+    """Return the migrations that may run, and say so if that is none. Without ``force``, one risk stops them all."""
+    found = set(filter(None, risks.values()))
+    accepted = [migration for migration, risk in risks.items() if risk is not _Risk.UNKNOWN_LOSSES]
+    if found and not (force and accepted):
+        advice = "; use --force to migrate and accept these losses" if found == {_Risk.LOSSES} else ""
+        reporting.warn(f"crdkit: nothing was written{advice}")
+        return []
+    return accepted
 
 
 def _is_served(client: Client, migration: Migration) -> bool:
@@ -97,7 +107,8 @@ def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force
             objects = crds.scan(client, crd, progress.advance)
         except ApiError as error:
             reporting.warn(f"{name}: cannot check what would be lost: {error}")
-            return _advise(name, [str(error)])
+            _advise(name, [str(error)])
+            return _Risk.UNKNOWN_LOSSES
         progress.begin(f"Checking the objects of {name}", len(objects))
         obstacle = "" if dry_run else migration.discard_earlier_conversions(objects, force=force)
         problems = migration.check(objects, progress.advance)
@@ -113,7 +124,7 @@ def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force
     is_lossy = losses or any(problem.severity is Severity.ERROR for problem in problems)
     if obstacle and (force or not is_lossy):
         reporting.warn(f"{name}: the server may write objects as an earlier webhook has converted them: {obstacle}")
-        return _Risk.OUTDATED_CACHE
+        return _Risk.UNKNOWN_LOSSES
     return risk if is_lossy else None
 
 
