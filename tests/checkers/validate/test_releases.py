@@ -371,8 +371,29 @@ def test_install_does_not_take_the_object_of_another_charts_release(each_helm: P
 
 def test_chart_that_cannot_be_rendered_as_an_upgrade_fails(each_helm: Path) -> None:
     prepare(Case([config_map("a")], [], [config_map("a")]), each_helm)
-    write({"chart/templates/b.yaml": '{{ if .Release.IsUpgrade }}{{ fail "no way up" }}{{ end }}'})
+    write({"chart/templates/b.yaml": '{{ with .Release }}{{ if .IsUpgrade }}{{ fail "no way up" }}{{ end }}{{ end }}'})
     assert_agreement(each_helm, "no way up")
+
+
+@pytest.mark.parametrize(
+    "condition",
+    ["gt .Release.Revision 100", "and .Release.IsUpgrade (not (tpl .Values.a .))"],
+    ids=["revision", "lookup"],
+)
+def test_upgrade_that_fails_only_without_the_cluster_passes(each_helm: Path, condition: str) -> None:
+    prepare(Case([config_map("a")], [], [config_map("a")]), each_helm)
+    write({"chart/templates/b.yaml": "{{ if " + condition + ' }}{{ fail "no" }}{{ end }}'})
+    if "tpl" in condition:
+        write({"chart/values.yaml": """a: '{{ if lookup "v1" "ConfigMap" "default" "a" }}found{{ end }}'"""})
+    assert_agreement(each_helm, "")
+
+
+def test_release_in_another_namespace_keeps_its_objects(each_helm: Path) -> None:
+    role = obj("ClusterRole", "a", "rbac.authorization.k8s.io/v1")
+    prepare(Case([role], [], [role]), each_helm, "-n=shop", "--create-namespace")
+    result = crdkit("validate", "chart", "--against=cluster:")
+    assert (result.exit_code, "--name-template=web --helm-option=--namespace=shop" in result.stdout) == (1, True)
+    assert "invalid ownership metadata" in deploy(each_helm).stderr
 
 
 def test_upgrade_hooks_are_checked_although_no_object_exists(each_helm: Path) -> None:
@@ -421,6 +442,8 @@ def test_chart_is_checked_in_part_without_the_values_of_its_release(each_helm: P
     arguments = ["validate", "chart", "--against=cluster:", "--fail-on=unchecked", *options]
     result = crdkit(*arguments)
     assert (result.exit_code, "helm get values" in result.output) == (1, True)
+    write({"empty.yaml": "{}"})
+    assert "helm get values" in crdkit(*arguments, "--helm-values=empty.yaml").output
     write({"own.yaml": subprocess.check_output([each_helm, "get", "values", "web", "-oyaml"], text=True)})
     assert crdkit(*arguments, "--helm-values=own.yaml").exit_code == 0
     assert crdkit(*arguments, "--helm-option=--set=a=2").exit_code == 0

@@ -79,8 +79,8 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
 
 def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
     """Return the options with a cluster's APIs, and with its version, namespace and releases for charts."""
-    namespace = os.environ.get("HELM_NAMESPACE") or cluster.client.namespace
-    defaults = [f"--namespace={namespace}"] if namespace else []
+    namespace = os.environ.get("HELM_NAMESPACE") or cluster.client.namespace or DEFAULT_NAMESPACE
+    defaults = [f"--namespace={namespace}"]
     reading = options.reading
     if not options.is_version_given:
         kube = cluster.with_optional_apis(options.kube_versions[0])
@@ -90,7 +90,7 @@ def _with_defaults_of(cluster: LiveCluster, options: Options) -> Options:
     helm_option = (*defaults, *reading.helm_option)
     name = releases.name_in(helm_option)
     if name or not releases.is_named(helm_option):
-        installed = InstalledReleases(cluster, namespace_in(helm_option) or DEFAULT_NAMESPACE, name, reading.notices)
+        installed = InstalledReleases(cluster, namespace_in(helm_option) or namespace, name, reading.notices)
         reading = replace(reading, find_release=installed.find)
     settings = replace(options.settings, helm_option=helm_option)
     return replace(options, reading=replace(reading, helm_option=helm_option), settings=settings)

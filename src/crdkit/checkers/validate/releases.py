@@ -82,9 +82,12 @@ class Release:
         if self.takes_ownership or (is_labeled and other == self.key) or self.recorded(live):
             return None
         problem = "lacks Helm's ownership metadata"
+        advice = "use --helm-option=--take-ownership, or --field-manager if another tool applies the chart"
         if other and other != self.key:
             problem = f"belongs to the release {other.name} in the namespace {other.namespace}"
-        advice = "use --helm-option=--take-ownership, or --field-manager if another tool applies the chart"
+            if self.key.name == DEFAULT_NAME:
+                flags = f"--helm-option=--name-template={other.name} --helm-option=--namespace={other.namespace}"
+                advice = f"to check an upgrade of that release, add {flags}"
         return error_at(METADATA / "name", f"the object exists and {problem} ({advice})", "AlreadyExists")
 
 

@@ -80,9 +80,11 @@ def plan(tree: Tree, chart: Chart, value_set: ValueSet, *, uses_gitops: bool) ->
     name = string_at(chart.metadata, "name")
     installed = find_release(name) if find_release else None
     origin = origin._replace(chart=name, release=installed.name if installed else "")
+    release = _release(tree, chart, value_set, origin)
+    is_empty = not (any(document.value for document in release.value_documents) or flags.sets_values(release.flags))
     is_guess = value_set.is_guess and not flags.sets_values(tree.options.helm_option)
-    lacks_values = is_guess and installed and installed.has_values
-    release = replace(_release(tree, chart, value_set, origin), is_known_upgrade=bool(installed and not lacks_values))
+    lacks_values = (is_empty or is_guess) and installed and installed.has_values
+    release = replace(release, is_known_upgrade=bool(installed and not lacks_values))
     # Read the chart and find Helm before any process is forked.
     schemas.prepared(tree, chart)
     programs.find(tree, "helm")

@@ -12,7 +12,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.parse.documents import Document, ProgramError
+from crdkit.checkers.manifests.parse.documents import Document, DocumentError, ProgramError
 from crdkit.checkers.manifests.parse.identity import defined_kind, group_kind, object_key
 from crdkit.checkers.manifests.parse.origin import Assumption, Tool
 from crdkit.checkers.manifests.render.build import Output
@@ -31,7 +31,7 @@ from crdkit.checkers.manifests.render.helm.template import Command, Values
 from crdkit.checkers.manifests.render.tree import UPGRADE_FAILS, Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
-_UPGRADE: Final = re.compile(rb"\.Release\.(?:IsUpgrade|IsInstall|Revision)\b")
+_UPGRADE: Final = re.compile(rb"\.(?:IsUpgrade|IsInstall|Release\.Revision)\b")
 _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
 
 
@@ -288,7 +288,7 @@ class HelmRun:
     def _upgraded(self, command: Command, installed: list[Document]) -> list[Document] | None:
         """Return the objects that an upgrade renders, or None if Helm fails or they cannot differ from an install.
 
-        Raises `ProgramError` if the upgrade of an installed release is sure to fail.
+        Raises `DocumentError` if the upgrade of an installed release is sure to fail.
         """
         has_crds = self._chart.has_crds or any(defined_kind(document.value).kind for document in installed)
         crds = self._tree.options.installed_crds if has_crds else None
@@ -301,9 +301,7 @@ class HelmRun:
         result = upgrade.try_run(self._tree)
         if isinstance(result, list):
             return result
-        may_work = self._assumptions or alternatives.LOOKUP.search(self._chart.templates)
-        if self._release.is_known_upgrade and not may_work:
-            raise result
+        self._require_upgrade(command)
         if not crds:
             detail = "rendered as an install, not an upgrade"
             self._unchecked.append(Unchecked(Reason.NOT_APPLICABLE, detail, str(result)))
@@ -312,6 +310,15 @@ class HelmRun:
         # Many charts require an existing Secret for an upgrade, which must not hide that it deletes a CRD.
         result = alternatives.without_requirements(upgrade).try_run(self._tree)
         return result if isinstance(result, list) else None
+
+    def _require_upgrade(self, command: Command) -> None:
+        """Raise `DocumentError` if an installed release cannot be upgraded, whatever its revision and its objects."""
+        texts = [*command.package.values(), *(values.content for values in self._release.values)]  # tpl can run any.
+        if not self._release.is_known_upgrade or self._assumptions or any(map(alternatives.LOOKUP.search, texts)):
+            return
+        result = command.with_flags("--is-upgrade").try_run(self._tree)
+        if isinstance(result, ProgramError):
+            raise DocumentError(f"as an upgrade, {result}", result.line)
 
     def _with_upgrade(self, command: Command, installed: list[Document]) -> list[Document]:
         """Return the objects of an upgrade, preceded by each object of the install that the upgrade changes or omits.
