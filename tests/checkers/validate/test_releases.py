@@ -372,6 +372,7 @@ def test_install_does_not_take_the_object_of_another_charts_release(each_helm: P
 def test_chart_that_cannot_be_rendered_as_an_upgrade_fails(each_helm: Path) -> None:
     prepare(Case([config_map("a")], [], [config_map("a")]), each_helm)
     write({"chart/templates/b.yaml": '{{ with .Release }}{{ if .IsUpgrade }}{{ fail "no way up" }}{{ end }}{{ end }}'})
+    write({"chart/values.yaml": "# The timeout of a DNS lookup (seconds)"})
     assert_agreement(each_helm, "no way up")
 
 
@@ -384,7 +385,7 @@ def test_upgrade_that_fails_only_without_the_cluster_passes(each_helm: Path, con
     prepare(Case([config_map("a")], [], [config_map("a")]), each_helm)
     write({"chart/templates/b.yaml": "{{ if " + condition + ' }}{{ fail "no" }}{{ end }}'})
     if "tpl" in condition:
-        write({"chart/values.yaml": """a: '{{ if lookup "v1" "ConfigMap" "default" "a" }}found{{ end }}'"""})
+        write({"chart/values.yaml": {"a": '{{ if lookup "v1" "ConfigMap" "default" "a" }}found{{ end }}'}})
     assert_agreement(each_helm, "")
 
 

@@ -4,6 +4,7 @@ The first run has the known inputs. If it fails, runs with other guesses for the
 whether the failure is certain. Further runs add the objects that depend on optional APIs, and those of an upgrade.
 """
 
+import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
@@ -32,6 +33,8 @@ from crdkit.checkers.manifests.render.tree import UPGRADE_FAILS, Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _UPGRADE: Final = re.compile(rb"\.(?:IsUpgrade|IsInstall|Release\.Revision)\b")
+_LOOKUP_IN_VALUE: Final = re.compile(rb"\{\{[^{}]*?\blookup\b")
+"""Matches a call in a value or a file, which a template can run with ``tpl``."""
 _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
 
 
@@ -313,8 +316,11 @@ class HelmRun:
 
     def _require_upgrade(self, command: Command) -> None:
         """Raise `DocumentError` if an installed release cannot be upgraded, whatever its revision and its objects."""
-        texts = [*command.package.values(), *(values.content for values in self._release.values)]  # tpl can run any.
-        if not self._release.is_known_upgrade or self._assumptions or any(map(alternatives.LOOKUP.search, texts)):
+        if not self._release.is_known_upgrade or self._assumptions:
+            return
+        values = [*(values.content for values in self._release.values), *command.file_parameters.values()]
+        texts = [*command.package.values(), *values, *map(os.fsencode, command.flags)]
+        if alternatives.LOOKUP.search(self._chart.templates) or any(map(_LOOKUP_IN_VALUE.search, texts)):
             return
         result = command.with_flags("--is-upgrade").try_run(self._tree)
         if isinstance(result, ProgramError):
