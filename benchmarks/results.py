@@ -40,11 +40,8 @@ class Row(NamedTuple):
     unit: str
     small: Figures | None
     large: Figures
-
-    @property
-    def growth(self) -> float | None:
-        """How many times the small input's cost the large one has."""
-        return self.large.ours / self.small.ours if self.small and self.small.ours else None
+    growth: float | None
+    """How many times the small input's cost the large one has. It is the median of each run's, as for the ratio."""
 
 
 def rows(measurements: Iterable[Measurement]) -> list[Row]:
@@ -52,7 +49,7 @@ def rows(measurements: Iterable[Measurement]) -> list[Row]:
     result = []
     for (group, name, unit), of_row in _grouped(measurements, "group", "name", "unit").items():
         *small, large = sorted(map(_figures, _grouped(of_row, "size").values()))
-        result.append(Row(group, name, unit, small[0] if small else None, large))
+        result.append(Row(group, name, unit, small[0] if small else None, large, _growth(of_row)))
     return result
 
 
@@ -71,6 +68,15 @@ def _grouped(measurements: Iterable[Measurement], *fields: str) -> Mapping[tuple
     for measurement in measurements:
         groups.setdefault(tuple(getattr(measurement, field) for field in fields), []).append(measurement)
     return groups
+
+
+def _growth(measurements: Sequence[Measurement]) -> float | None:
+    growths = []
+    for of_run in _grouped((each for each in measurements if not each.is_peer), "seed").values():
+        small, *larger = sorted(of_run, key=lambda each: each.size)
+        if larger and small.value:
+            growths.append(larger[-1].value / small.value)
+    return median(growths) if growths else None
 
 
 def _figures(measurements: Sequence[Measurement]) -> Figures:

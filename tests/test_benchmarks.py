@@ -71,6 +71,12 @@ def test_ratio_is_the_median_of_the_runs_ratios():
     assert row.large == (500, 20, 10, 3)
 
 
+def test_growth_is_the_median_of_the_runs_growths():
+    runs = {1: (10, 100), 2: (20, 300), 3: (30, 290)}  # The machine slows down during the second.
+    (row,) = results.rows(each for seed, ours in runs.items() for each in measured("get", ours, seed=seed))
+    assert row.growth == 10
+
+
 @pytest.mark.parametrize(("cost", "cells"), [(400, "0.40 | 0.5 of baseline"), (600, "0.60 | **0.5 of baseline**")])
 def test_target_can_refer_to_the_baseline(cost, cells):
     name, options = "simulate a Deployment of N pods", {"group": "simulation", "sizes": (100, 1000)}
