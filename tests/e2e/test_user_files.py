@@ -88,7 +88,7 @@ def test_a_truncated_store_does_not_replace_a_backup() -> None:
     crdkit("storage backup backup.db --data-dir .")
     content = Path("backup.db").read_bytes()
     Path("store/state.db").write_bytes(b"")
-    assert "has no objects" in crdkit("storage backup backup.db --data-dir .").stderr
+    assert "has been truncated" in crdkit("storage backup backup.db --data-dir .").stderr
     assert Path("backup.db").read_bytes() == content
 
 
