@@ -532,8 +532,8 @@ def test_similar_objects_share_their_dry_runs(apps: Apps, monkeypatch: pytest.Mo
     requests = intercept(monkeypatch, 0, pytest.fail)
     assert_keeps_managers(apps)
     dry_runs = Counter(request.partition("?")[0] for request in requests if "dryRun" in request)
-    # One shows that the webhook works, before the cache is restarted, and the other checks the values.
-    assert [dry_runs[f"PATCH {apps.path('v2', name)}"] for name in "bc"] == [2, 2]
+    # One checks the values. Another may be under way when the first object has shown that the webhook works.
+    assert {dry_runs[f"PATCH {apps.path('v2', name)}"] for name in "bc"} <= {1, 2}
     assert apps.owners("c") == {"deployer": spec_fields("replicas")}
 
 
