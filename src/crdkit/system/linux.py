@@ -20,7 +20,7 @@ _TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
 _IP_MINTTL: Final = 21
 _IPV6_MINHOPCOUNT: Final = 73
 _SOCKET_TABLES: Final = {Path("/proc/net/tcp"): b"", Path("/proc/net/tcp6"): bytes(10) + b"\xff\xff"}
-"""What each table puts before an IPv4 address. Some clients, such as Java's, connect to one from an IPv6 socket."""
+"""The prefix of an IPv4 address in each table. Some clients, such as Java's, connect to one from an IPv6 socket."""
 
 # Parameters of mallopt(3).
 _M_TRIM_THRESHOLD: Final = -1
@@ -57,8 +57,10 @@ class Linux(Unix):
     def is_own_client(self, client: Endpoint, server: Endpoint) -> bool:
         """Ask the kernel's table of sockets, which also has those of a confined browser, and of a relay as in WSL."""
         for table, prefix in _SOCKET_TABLES.items():
+            if not table.exists():  # The kernel has no IPv6.
+                continue
             wanted = _in_socket_table(client, prefix), _in_socket_table(server, prefix)
-            for line in table.read_text(encoding="ascii").splitlines()[1:] if table.exists() else ():
+            for line in table.read_text(encoding="ascii").splitlines()[1:]:
                 _, local, remote, _, _, _, _, user, _, inode, *_ = line.split()
                 # A socket that has been closed has no inode, and seems to belong to root.
                 if (local, remote) == wanted and int(inode):

@@ -97,13 +97,13 @@ def _listed_messages(codec: Codec, documents: Iterable[bytes]) -> Iterator[bytes
 
     Those that do not fit beside the earlier ones are not cached. Each would evict one that the next list needs first.
     """
-    room = listed.max_bytes
+    remaining_bytes = listed.max_bytes
     for document in documents:
         # Only the kind and apiVersion precede the metadata. Events have them, but lists and messages do not.
         key = codec, sha256(document[document.index(b'"metadata":') :]).digest()
         if (message := listed.get(key)) is None:
             message = codec.encode(json.decode_own(document))
-            if len(message) + ENTRY_OVERHEAD <= room:
+            if len(message) + ENTRY_OVERHEAD <= remaining_bytes:
                 listed.put(key, message, len(message))
-        room -= len(message) + ENTRY_OVERHEAD
+        remaining_bytes -= len(message) + ENTRY_OVERHEAD
         yield message

@@ -136,8 +136,8 @@ def find(
     counts = Counter(
         key for key in map(key_of, live) if key and namespace in ("", key.namespace) and name in ("", key.name)
     )
-    for candidate in [] if name else list(counts):
-        if chart_of(current_revision(candidate, exported)) not in ("", member.origin.chart):
+    for candidate in list(counts):
+        if not name and chart_of(current_revision(candidate, exported)) not in ("", member.origin.chart):
             del counts[candidate]
     new_key = ReleaseKey(namespace or DEFAULT_NAMESPACE, name or DEFAULT_NAME)
     key = max(counts, key=counts.__getitem__, default=new_key)

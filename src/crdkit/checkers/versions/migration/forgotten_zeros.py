@@ -38,9 +38,8 @@ def find_forgotten_zeros(
     for path, value, schema in _moved_zeros(dry_run, written.schema):
         # A webhook may move a field within the spec or the status, but hardly from one to the other.
         candidates = [default for default in defaults if (default.path[0] == "status") == (path[0] == "status")]
-        if candidates and not _keeps_other_value(
-            client, _target(url, path, has_status=has_status), dry_run, path, schema
-        ):
+        target = _target(url, path, has_status=has_status)
+        if candidates and not _keeps_other_value(client, target, dry_run, path, schema):
             names = " or ".join(dict.fromkeys(format_path(paths.any_items(default.path)) for default in candidates))
             yield Problem(
                 f"{format_path(paths.any_items(path))} may be replaced by the default of {names}",

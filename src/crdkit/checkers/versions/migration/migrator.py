@@ -137,9 +137,12 @@ class Migration:
             return ""
         convert = partial(self._conversion_fault, versions=versions, force=force)
         with _in_parallel(convert, objects, self._listed(objects, self._checked_versions)) as results:
-            faults = (fault and f"{reference}: {fault}" for reference, fault in results)
-            first = next(faults if force else filter(None, faults), "")
-            if first and (not force or all(faults)):
+            faults = (f"{reference}: {fault}" if fault else "" for reference, fault in results)
+            if force:
+                first = next(faults)
+                if first and all(faults):
+                    return first
+            elif first := next(filter(None, faults), ""):
                 return first
         return "" if restart_watch_cache(self._client, self.crd) else "the server has not reacted"
 
