@@ -9,7 +9,7 @@ import pytest
 from crdkit.checkers.remote.client import Client
 from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.testing.server import Server
-from tests.support.checkers.migration import BOOLEAN, STRING, Apps, Json, struct
+from tests.support.checkers.migration import BOOLEAN, STRING, Apps, Function, Json, struct
 from tests.support.conversion_webhook import conversion_webhook
 
 pytestmark = pytest.mark.slow
@@ -114,3 +114,45 @@ def test_cache_is_kept_if_the_webhook_forgets_a_zero_that_it_always_returns(apps
     apps.function = forget
     assert apps.migrate().exit_code == 1
     assert apps.get()["spec"] == SPEC
+
+
+IMMUTABLE = {"x-kubernetes-validations": [{"rule": "self == oldSelf"}]}
+
+
+def moving(old: str, new: str, *, forgets: bool = False) -> Function:
+    """Return a conversion between two names of a field. If it ``forgets``, v1 always gets false, as a plain bool does."""
+
+    def convert(obj: Json, api_version: str) -> Json:
+        source, target = (old, new) if api_version.endswith("/v2") else (new, old)
+        spec = obj.get("spec", {})
+        value = spec.pop(source, None)
+        if forgets:
+            value = False if "spec" in obj and api_version.endswith("/v1") else None
+        if value is not None:
+            spec[target] = value
+        return keep_all(obj, api_version)
+
+    return convert
+
+
+@pytest.mark.parametrize("name", ["heated", "warm"])
+@pytest.mark.parametrize("rules", [{}, IMMUTABLE], ids=["mutable", "immutable"])
+@pytest.mark.parametrize("is_cache_faulty", [False, True])
+def test_zero_survives_a_faulty_webhook_until_it_is_corrected(
+    apps: Apps, name: str, rules: Json, is_cache_faulty: bool
+) -> None:
+    apps.schemas = {
+        "v1": {"spec": struct(captain=STRING, heated=BOOLEAN | rules)},
+        "v2": {"spec": struct(captain=STRING, **{name: BOOLEAN | {"default": True}})},
+    }
+    expected = {"captain": "Ann", name: False}
+    apps.function = moving("heated", name, forgets=is_cache_faulty)
+    apps.release("v2", v1=True, v2=True)
+    cached = [apps.get(each)["spec"] for each in "ab"]
+    assert (cached[0] == expected) is not is_cache_faulty
+    apps.function = moving("heated", name, forgets=True)
+    assert apps.migrate().exit_code == 1
+    assert [apps.get(each)["spec"] for each in "ab"] == cached
+    apps.function = moving("heated", name)
+    assert apps.migrate().exit_code == 0
+    assert apps.get()["spec"] == expected

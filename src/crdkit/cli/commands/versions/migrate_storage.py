@@ -120,12 +120,13 @@ def _report_losses(client: Client, migration: Migration, *, dry_run: bool, force
         severity = "" if problem.severity is Severity.ERROR else problem.severity
         texts = (name, severity, _describe_objects(affected), problem.message, problem.detail)
         reporting.warn(": ".join(filter(None, texts)))
-    risk = _advise(name, [problem.message for problem in problems])
+    risk = _advise(name, [*(problem.message for problem in problems), obstacle])
     is_lossy = losses or any(problem.severity is Severity.ERROR for problem in problems)
     if obstacle and (force or not is_lossy):
-        reporting.warn(f"{name}: the server may write objects as an earlier webhook has converted them: {obstacle}")
+        reporting.warn(f"{name}: cannot replace what an earlier webhook may have converted: {obstacle}")
+    if obstacle and force:
         return _Risk.UNKNOWN_LOSSES
-    return risk if is_lossy else None
+    return risk if is_lossy or obstacle else None
 
 
 def _advise(name: str, messages: list[str]) -> _Risk:
