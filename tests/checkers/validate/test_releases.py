@@ -11,6 +11,7 @@ import pytest
 from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.validate import releases
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
 from tests.support.checkers.manifests import ADMISSION, policy
 from tests.support.checkers.repository import config_map, deployment, namespace, obj, stream, write
@@ -403,6 +404,24 @@ def test_upgrade_hooks_are_checked_although_no_object_exists(each_helm: Path) ->
     prepare(Case([config_map("old")], [], [pod, obj("ServiceAccount", "later")]), each_helm)
     result = crdkit("validate", "chart", "--against=cluster:")
     assert (result.exit_code, "ServiceAccount later" in result.stdout) == (1, True), result.output
+
+
+@pytest.mark.parametrize("is_installed", [False, True])
+def test_release_whose_helm_was_killed_is_rejected(each_helm: Path, is_installed: bool) -> None:
+    annotations = {"helm.sh/hook": "pre-install,pre-upgrade"}
+    spec = {"restartPolicy": "Never", "containers": [{"name": "a", "image": "a"}]}
+    endless = obj("Pod", "hook", metadata={"annotations": annotations}, spec=spec)
+    prepare(Case([config_map("a")] if is_installed else [], [], [config_map("a"), endless]), each_helm)
+    with subprocess.Popen([each_helm, "upgrade", "--install", "web", "chart"]) as helm:
+        try:
+            wait_until(lambda: kubectl("get pods -o name"))
+        finally:
+            helm.kill()
+    write_chart([config_map("a")])
+    assert "is pending-" in crdkit("validate", "chart", "--against=cluster:").stdout
+    assert "another operation" in deploy(each_helm).stderr
+    subprocess.run([each_helm, "rollback" if is_installed else "uninstall", "web"], check=True, capture_output=True)
+    assert_agreement(each_helm, "")
 
 
 def test_values_of_a_failed_revision_do_not_count(each_helm: Path) -> None:

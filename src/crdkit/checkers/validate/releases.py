@@ -30,6 +30,8 @@ from crdkit.checkers.manifests.render.helm.ownership import MANAGED_BY, RELEASE_
 FIELD_MANAGER: Final = "helm"
 DEFAULT_NAME: Final = "release-name"
 """The name with which ``helm template`` renders a chart, unless it is given one."""
+PENDING: Final = ("pending-install", "pending-upgrade", "pending-rollback")
+"""The states of a revision that Helm is applying, or was applying when it was killed."""
 _MAX_HISTORY: Final = 10
 _NAME_FLAG: Final = re.compile(r"(?<!\S)--name-template[= ]([\w.-]+)(?!\S)")
 
@@ -159,8 +161,19 @@ def current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonObj
         labels = mapping_at(obj, "metadata", "labels")
         is_usable = is_record(obj) and labels.get("status") in ("deployed", "failed")
         if is_usable and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
-            secrets[labels["status"] == "deployed", string_at(labels, "version").zfill(20)] = obj
+            secrets[labels["status"] == "deployed", _number_of(obj)] = obj
     return _decode(secrets[max(secrets)]) if secrets else None
+
+
+def pending_revision(records: Iterable[JsonObject]) -> JsonObject | None:
+    """Return the last revision among the records of one release if it is pending, so that Helm rejects an upgrade."""
+    last = max(records, key=_number_of)
+    return _decode(last) if string_at(last, "metadata", "labels", "status") in PENDING else None
+
+
+def _number_of(secret: JsonObject) -> str:
+    """Return a text by which the records of a release sort in the order of their revisions."""
+    return string_at(secret, "metadata", "labels", "version").zfill(20)
 
 
 def chart_of(revision: JsonObject | None) -> str:

@@ -17,7 +17,7 @@ from crdkit.checkers.manifests.parse.documents import NoInput
 from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.live.connection import LiveCluster
 
-_RECORDS: Final = "owner=helm,status in (deployed,failed)"
+_RECORDS: Final = f"owner=helm,status in (deployed,failed,{','.join(releases.PENDING)})"
 
 
 class InstalledReleases:
@@ -33,13 +33,21 @@ class InstalledReleases:
         self._notices = notices
 
     def find(self, chart: str) -> InstalledRelease | None:
-        """Return the release that a chart would upgrade, if there is one. Raises `NoInput` if there are several."""
+        """Return the release that a chart would upgrade, if there is one.
+
+        Raises `NoInput` if there are several, or if Helm would not upgrade the release at present.
+        """
         of_chart = sorted(name for name, revision in self._revisions.items() if releases.chart_of(revision) == chart)
         if not self._name and len(of_chart) > 1:
             advice = "choose one with --helm-option=--name-template=NAME"
             raise NoInput(f"the cluster has several releases of this chart ({abbreviate(of_chart)}); {advice}")
         chosen = self._name or next(iter(of_chart), "")
         if revision := self._revisions.get(chosen):
+            if (status := string_at(revision, "info", "status")) in releases.PENDING:
+                advice = "wait for that operation, or if it was interrupted, use helm rollback or helm uninstall"
+                raise NoInput(
+                    f"the release {self._namespace}/{chosen} is {status}, so Helm rejects an upgrade; {advice}"
+                )
             self._notices.add(f"The chart {chart} is checked as an upgrade of the release {self._namespace}/{chosen}")
             return InstalledRelease(chosen, has_values=bool(revision.get("config")))
         if of_chart:
@@ -49,11 +57,12 @@ class InstalledReleases:
 
     @cached_property
     def _revisions(self) -> dict[str, JsonObject]:
-        """The revision from which Helm would upgrade each release, by the name of that release."""
+        """The pending revision of each release, or else the one from which Helm would upgrade it, by its name."""
         found = {}
         by_name = grouped(self._records(), lambda record: string_at(record, "metadata", "labels", "name"))
         for name, records in by_name.items():
-            revision = releases.current_revision(releases.ReleaseKey(self._namespace, name), records)
+            key = releases.ReleaseKey(self._namespace, name)
+            revision = releases.pending_revision(records) or releases.current_revision(key, records)
             if revision and not names.dns1123_subdomain(name):  # It becomes a flag, which Helm runs as a template.
                 found[name] = revision
         return found
