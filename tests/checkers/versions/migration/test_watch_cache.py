@@ -156,3 +156,23 @@ def test_zero_survives_a_faulty_webhook_until_it_is_corrected(
     apps.function = moving("heated", name)
     assert apps.migrate().exit_code == 0
     assert apps.get()["spec"] == expected
+
+
+def test_correct_webhook_passes_although_a_rule_allows_no_other_value(apps: Apps) -> None:
+    rule = {"x-kubernetes-validations": [{"rule": "!self.heated || has(self.boiler)"}]}
+    schema = {"spec": struct(captain=STRING, boiler=STRING, heated=BOOLEAN | {"default": True}) | rule}
+    apps.schemas = {"v1": schema, "v2": schema}
+    apps.release("v2", v1=True, v2=True)
+    apps.assert_migrates()
+    assert apps.get()["spec"] == SPEC
+
+
+def test_forgotten_zero_is_found_if_its_new_parent_is_absent(apps: Apps) -> None:
+    """The default applies as soon as a client writes ``cabin: {}``, as one in Go does for a plain struct."""
+    apps.schemas = {
+        "v1": {"spec": struct(captain=STRING, heated=BOOLEAN)},
+        "v2": {"spec": struct(captain=STRING, cabin=struct(heated=BOOLEAN | {"default": True}))},
+    }
+    apps.function = moving("heated", "cabin", forgets=True)
+    apps.release("v2", v1=True, v2=True)
+    assert apps.migrate().exit_code == 1

@@ -5,13 +5,14 @@ run then returns ``enabled`` as absent or false, as with a correct webhook in Go
 differ only for another value, which the correct webhook keeps. `lost_values` covers a field that has kept its path.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from http import HTTPStatus
+from typing import Final
 
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import FieldPath, format_path
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apiserver.registry.encoding.patch_types import JSON_PATCH
 from crdkit.checkers.comparison import CONVERTIBLE_METADATA, is_empty_or_zero, show
@@ -19,6 +20,9 @@ from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.samples.scalars import other_values
 from crdkit.checkers.versions.migration.lost_values import DryRun, Problem, added_defaults
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, REJECTED_CONTENT
+
+_MAX_NAMES: Final = 3
+"""How many fields with defaults a message names."""
 
 
 def find_forgotten_zeros(
@@ -29,45 +33,58 @@ def find_forgotten_zeros(
     ``url`` is the path of the object in that version, which ``has_status`` if it has that subresource. ``written`` is
     the dry run in the version that the migration writes.
     """
-    defaults = [
-        default
-        for default in added_defaults(written)
-        if not is_empty_or_zero(default.after) and _declared(dry_run.schema, default.path) is None
-    ]
-    if not defaults:
-        return
     for path, value in _moved_zeros(dry_run, written.schema):
         # A webhook may move a field within the spec or the status, but hardly from one to the other.
-        candidates = [default for default in defaults if (default.path[0] == "status") == (path[0] == "status")]
-        if candidates and not _keeps_other_value(client, url, dry_run, path, has_status=has_status):
-            names = " or ".join(dict.fromkeys(format_path(paths.any_items(default.path)) for default in candidates))
+        new_defaults = _new_defaults(dry_run.schema, written.schema, ROOT)
+        candidates = [default for default in new_defaults if (default[0] == "status") == (path[0] == "status")]
+        if not candidates:
+            continue
+        is_kept = _keeps_other_value(client, url, dry_run, path, has_status=has_status)
+        added = [default.path for default in added_defaults(written)]
+        applied = [default for default in candidates if any(_overlap(default, other) for other in added)]
+        # A default that the object does not get now may come later: the cached copy may be from an earlier webhook, or
+        # a client may add the object around that field. That counts only if the zero is known to be lost.
+        if is_kept is False or (is_kept is None and applied):
+            names = " or ".join(map(format_path, (applied or candidates)[:_MAX_NAMES]))
             yield Problem(
                 f"{format_path(paths.any_items(path))} may be replaced by the default of {names}",
                 f"it is {show(value)}, and no dry run shows that the webhook converts it",
             )
 
 
+def _new_defaults(old: Structural | None, new: Structural, path: FieldPath) -> Iterator[FieldPath]:
+    """Yield the pattern of each field that only the ``new`` schema has, and whose default is no zero."""
+    if old is None and new.has_default and not is_empty_or_zero(new.default):
+        yield path
+    for name, field in new.properties.items():
+        if field.contains_defaults:
+            yield from _new_defaults(old and old.properties.get(name, old.values), field, path / name)
+    if new.items:
+        yield from _new_defaults(old and old.items, new.items, path / ANY_ITEM)
+    if new.values:
+        yield from _new_defaults(old and old.values, new.values, path / ANY_KEY)
+
+
+def _overlap(pattern: FieldPath, path: FieldPath) -> bool:
+    """Return whether a field that a pattern matches is at a path, inside it or around it."""
+    return paths.matches(FieldPath(pattern[: len(path)]), FieldPath(path[: len(pattern)]))
+
+
 def with_converted_zeros(client: Client, url: str, dry_run: DryRun, written: DryRun, *, has_status: bool) -> DryRun:
-    """Return ``written`` without the zeros that the present webhook is not known to convert, where a default applies.
+    """Return ``written`` with just those zeros that the present webhook converts, in the fields that have a default.
 
     Its object is the server's cached copy, which an earlier webhook may have made. The arguments are those of
-    `find_forgotten_zeros`, which then checks the zeros that have moved to another field.
+    `find_forgotten_zeros`.
     """
     obj = written.before
-    for path, _ in _zeros_with_defaults(written.before, written.schema):
-        obj = paths.replace(obj, path, ABSENT)
-    for path, value in _zeros_with_defaults(dry_run.before, written.schema):
-        if _keeps_other_value(client, url, dry_run, path, has_status=has_status):
-            obj = paths.replace(obj, path, value)
+    for path, value in paths.scalars(dry_run.before):
+        field = _declared(written.schema, path) if is_empty_or_zero(value) else None
+        if not (field and field.has_default and not is_empty_or_zero(field.default)):
+            continue
+        is_kept = _keeps_other_value(client, url, dry_run, path, has_status=has_status)
+        if is_kept is not None:
+            obj = paths.replace(obj, path, value if is_kept else ABSENT)
     return written._replace(before=obj)
-
-
-def _zeros_with_defaults(obj: JsonObject, schema: Structural) -> Iterator[tuple[FieldPath, Json]]:
-    """Yield the path and value of each zero in a field to which a schema gives another default."""
-    for path, value in paths.scalars(obj):
-        field = _declared(schema, path) if is_empty_or_zero(value) and not isinstance(path[-1], int) else None
-        if field and field.has_default and not is_empty_or_zero(field.default):
-            yield path, value
 
 
 def _moved_zeros(dry_run: DryRun, new_schema: Structural) -> Iterator[tuple[FieldPath, Json]]:
@@ -91,29 +108,34 @@ def _declared(root: Structural, path: FieldPath) -> Structural | None:
     return schema
 
 
-def _keeps_other_value(client: Client, url: str, dry_run: DryRun, path: FieldPath, *, has_status: bool) -> bool:
-    """Return whether a field survives a dry run with a value that is no zero. That is false if none is accepted."""
+def _keeps_other_value(client: Client, url: str, dry_run: DryRun, path: FieldPath, *, has_status: bool) -> bool | None:
+    """Return whether a field survives a dry run with a value that is no zero, or None if no such value is accepted."""
     schema = _declared(dry_run.schema, path)
-    if schema is None:
-        return False
-    values = [value for value in other_values(paths.get(dry_run.before, path), schema) if not is_empty_or_zero(value)]
-    target = f"{url}/status" if has_status and path[0] == "status" else url
-    update = partial(_update, client, target, dry_run.before, path)
-    create = partial(
-        _create_copy, client, url, dry_run.before, path
-    )  # Only a new object can change an immutable field.
-    return any(_returns_value(send, path, value) for send in (update, create) for value in values)
+    others = other_values(paths.get(dry_run.before, path), schema) if schema else ()
+    values = [value for value in others if not is_empty_or_zero(value)]
+    is_subresource = has_status and path[0] == "status"
+    update = partial(_update, client, f"{url}/status" if is_subresource else url, dry_run.before, path)
+    is_kept = _returns_value(update, path, values)
+    if is_kept is None and not is_subresource:  # Only a new object can have another value in an immutable field.
+        return _returns_value(partial(_create_copy, client, url, dry_run.before, path), path, values)
+    return is_kept
 
 
-def _returns_value(send: Callable[[Json], JsonObject], path: FieldPath, value: Json) -> bool:
-    """Return whether a dry run with a value is accepted, and its response has no zero at a path."""
-    try:
-        return not is_empty_or_zero(paths.get(send(value), path))
-    except ApiError as error:
-        # A webhook that cannot parse the value fails the request with 500.
-        if error.code not in (*REJECTED_CONTENT, HTTPStatus.INTERNAL_SERVER_ERROR):
-            raise
-        return False
+def _returns_value(send: Callable[[Json], JsonObject], path: FieldPath, values: Sequence[Json]) -> bool | None:
+    """Return whether the response to any of some values has no zero at a path, or None if all are rejected."""
+    is_kept = None
+    for value in values:
+        try:
+            response = send(value)
+        except ApiError as error:
+            # A webhook that cannot parse the value fails the request with 500.
+            if error.code not in (*REJECTED_CONTENT, HTTPStatus.INTERNAL_SERVER_ERROR):
+                raise
+            continue
+        if not is_empty_or_zero(paths.get(response, path)):
+            return True
+        is_kept = False
+    return is_kept
 
 
 def _update(client: Client, url: str, obj: JsonObject, path: FieldPath, value: Json) -> JsonObject:
