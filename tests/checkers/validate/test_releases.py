@@ -386,7 +386,7 @@ def test_upgrade_that_fails_only_without_the_cluster_passes(each_helm: Path, con
     prepare(Case([config_map("a")], [], [config_map("a")]), each_helm)
     write({"chart/templates/b.yaml": "{{ if " + condition + ' }}{{ fail "no" }}{{ end }}'})
     if "tpl" in condition:
-        write({"chart/values.yaml": {"a": '{{ if lookup "v1" "ConfigMap" "default" "a" }}found{{ end }}'}})
+        write({"chart/values.yaml": {"a": '{{ if and "{}" (lookup "v1" "ConfigMap" "default" "a") }}a{{ end }}'}})
     assert_agreement(each_helm, "")
 
 
@@ -421,6 +421,9 @@ def test_release_whose_helm_was_killed_is_rejected(each_helm: Path, is_installed
     assert "is pending-" in crdkit("validate", "chart", "--against=cluster:").stdout
     assert "another operation" in deploy(each_helm).stderr
     subprocess.run([each_helm, "rollback" if is_installed else "uninstall", "web"], check=True, capture_output=True)
+    assert_agreement(each_helm, "")
+    # After a rollback, the killed revision stays pending, and is now followed only by an uninstalled one.
+    subprocess.run([each_helm, "uninstall", "web", "--keep-history"], check=True, capture_output=True)
     assert_agreement(each_helm, "")
 
 

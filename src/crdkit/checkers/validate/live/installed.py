@@ -17,7 +17,8 @@ from crdkit.checkers.manifests.parse.documents import NoInput
 from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.live.connection import LiveCluster
 
-_RECORDS: Final = f"owner=helm,status in (deployed,failed,{','.join(releases.PENDING)})"
+_RECORDS: Final = f"owner=helm,status in (deployed,failed,uninstalling,uninstalled,{','.join(releases.PENDING)})"
+"""Selects every record that can be a release's last. An earlier one may have stayed pending."""
 
 
 class InstalledReleases:

@@ -33,7 +33,7 @@ from crdkit.checkers.manifests.render.tree import UPGRADE_FAILS, Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _UPGRADE: Final = re.compile(rb"\.(?:IsUpgrade|IsInstall|Release\.Revision)\b")
-_LOOKUP_IN_VALUE: Final = re.compile(rb"\{\{[^{}]*?\blookup\b")
+_LOOKUP_IN_VALUE: Final = re.compile(rb"\{\{(?:(?!\{\{|\}\}).)*?\blookup\b", re.DOTALL)
 """Matches a call in a value or a file, which a template can run with ``tpl``."""
 _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
 
