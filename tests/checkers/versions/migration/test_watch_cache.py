@@ -176,3 +176,26 @@ def test_forgotten_zero_is_found_if_its_new_parent_is_absent(apps: Apps) -> None
     apps.function = moving("heated", "cabin", forgets=True)
     apps.release("v2", v1=True, v2=True)
     assert apps.migrate().exit_code == 1
+
+
+def test_forgotten_zero_is_found_if_its_field_has_become_an_object(apps: Apps) -> None:
+    apps.schemas = {
+        "v1": {"spec": struct(captain=STRING, heated=BOOLEAN)},
+        "v2": {"spec": struct(captain=STRING, heated=struct(enabled=BOOLEAN | {"default": True}))},
+    }
+    apps.function = moving("heated", "heated", forgets=True)
+    apps.release("v2", v1=True, v2=True)
+    assert "spec.heated may be replaced by the default of spec.heated.enabled" in apps.migrate().stderr
+    assert apps.stored_versions() == ["v1", "v2"]
+
+
+def test_moved_zero_that_cannot_be_checked_stops_the_migration(server: Server, apps: Apps) -> None:
+    apps.schemas = {
+        "v1": {"spec": struct(captain=STRING, heated=BOOLEAN | IMMUTABLE)},
+        "v2": {"spec": struct(captain=STRING, warm=BOOLEAN | {"default": True})},
+    }
+    apps.function = moving("heated", "warm")
+    apps.release("v2", v1=True, v2=True)
+    server.faults.fail(403, verb="create", kind=apps.singular.title(), times=None)
+    assert "no dry run shows that the webhook converts it" in apps.migrate().stderr
+    assert apps.stored_versions() == ["v1", "v2"]

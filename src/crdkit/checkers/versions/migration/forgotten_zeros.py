@@ -8,21 +8,18 @@ differ only for another value, which the correct webhook keeps. `lost_values` co
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from http import HTTPStatus
-from typing import Final
 
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, format_path
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apiserver.registry.encoding.patch_types import JSON_PATCH
 from crdkit.checkers.comparison import CONVERTIBLE_METADATA, is_empty_or_zero, show
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.samples.scalars import other_values
-from crdkit.checkers.versions.migration.lost_values import DryRun, Problem, added_defaults
+from crdkit.checkers.versions.migration.lost_values import DryRun, Problem
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, REJECTED_CONTENT
-
-_MAX_NAMES: Final = 3
-"""How many fields with defaults a message names."""
 
 
 def find_forgotten_zeros(
@@ -31,21 +28,15 @@ def find_forgotten_zeros(
     """Yield a problem for each zero of an old version's ``dry_run`` that a new default may replace. Raises `ApiError`.
 
     ``url`` is the path of the object in that version, which ``has_status`` if it has that subresource. ``written`` is
-    the dry run in the version that the migration writes.
+    the dry run in the version that the migration writes. A default counts even if its object does not get that now:
+    the object may be an earlier webhook's copy, and a client may add the missing parent of the field.
     """
     for path, value in _moved_zeros(dry_run, written.schema):
         # A webhook may move a field within the spec or the status, but hardly from one to the other.
         new_defaults = _new_defaults(dry_run.schema, written.schema, ROOT)
         candidates = [default for default in new_defaults if (default[0] == "status") == (path[0] == "status")]
-        if not candidates:
-            continue
-        is_kept = _keeps_other_value(client, url, dry_run, path, has_status=has_status)
-        added = [default.path for default in added_defaults(written)]
-        applied = [default for default in candidates if any(_overlap(default, other) for other in added)]
-        # A default that the object does not get now may come later: the cached copy may be from an earlier webhook, or
-        # a client may add the object around that field. That counts only if the zero is known to be lost.
-        if is_kept is False or (is_kept is None and applied):
-            names = " or ".join(map(format_path, (applied or candidates)[:_MAX_NAMES]))
+        if candidates and not _keeps_other_value(client, url, dry_run, path, has_status=has_status):
+            names = abbreviate([format_path(default) for default in candidates])
             yield Problem(
                 f"{format_path(paths.any_items(path))} may be replaced by the default of {names}",
                 f"it is {show(value)}, and no dry run shows that the webhook converts it",
@@ -63,11 +54,6 @@ def _new_defaults(old: Structural | None, new: Structural, path: FieldPath) -> I
         yield from _new_defaults(old and old.items, new.items, path / ANY_ITEM)
     if new.values:
         yield from _new_defaults(old and old.values, new.values, path / ANY_KEY)
-
-
-def _overlap(pattern: FieldPath, path: FieldPath) -> bool:
-    """Return whether a field that a pattern matches is at a path, inside it or around it."""
-    return paths.matches(FieldPath(pattern[: len(path)]), FieldPath(path[: len(pattern)]))
 
 
 def with_converted_zeros(client: Client, url: str, dry_run: DryRun, written: DryRun, *, has_status: bool) -> DryRun:
@@ -88,12 +74,13 @@ def with_converted_zeros(client: Client, url: str, dry_run: DryRun, written: Dry
 
 
 def _moved_zeros(dry_run: DryRun, new_schema: Structural) -> Iterator[tuple[FieldPath, Json]]:
-    """Yield the path and value of each zero that seems unharmed, in a field that the new version lacks."""
+    """Yield the path and value of each zero that seems unharmed, in a field that the new version has replaced."""
     for path, value in paths.scalars(dry_run.before):
         if path[0] == "metadata" or not is_empty_or_zero(value):
             continue
-        schema = _declared(dry_run.schema, path)
-        if schema and _declared(new_schema, path) is None and is_empty_or_zero(paths.get(dry_run.after, path)):
+        new = _declared(new_schema, path)
+        has_moved = new is None or bool(new.properties)  # As in ``tls: false`` and ``tls: {enabled: false}``.
+        if has_moved and _declared(dry_run.schema, path) and is_empty_or_zero(paths.get(dry_run.after, path)):
             yield path, value
 
 
