@@ -427,6 +427,19 @@ def test_release_whose_helm_was_killed_is_rejected(each_helm: Path, is_installed
     assert_agreement(each_helm, "")
 
 
+def test_release_whose_uninstall_was_killed_is_rejected(each_helm: Path) -> None:
+    spec = {"restartPolicy": "Never", "containers": [{"name": "a", "image": "a"}]}
+    chart = [config_map("a"), obj("Pod", "hook", metadata={"annotations": {"helm.sh/hook": "pre-delete"}}, spec=spec)]
+    prepare(Case(chart, [], chart), each_helm)
+    with subprocess.Popen([each_helm, "uninstall", "web"]) as helm:
+        try:
+            wait_until(lambda: kubectl("get pods -o name"))
+        finally:
+            helm.kill()
+    assert "is uninstalling" in crdkit("validate", "chart", "--against=cluster:").stdout
+    assert "has no deployed releases" in deploy(each_helm).stderr
+
+
 def test_values_of_a_failed_revision_do_not_count(each_helm: Path) -> None:
     chart = [settings_of_release("x{{ .Values.a }}")]
     prepare(Case(chart, [], chart), each_helm)

@@ -30,8 +30,8 @@ from crdkit.checkers.manifests.render.helm.ownership import MANAGED_BY, RELEASE_
 FIELD_MANAGER: Final = "helm"
 DEFAULT_NAME: Final = "release-name"
 """The name with which ``helm template`` renders a chart, unless it is given one."""
-PENDING: Final = ("pending-install", "pending-upgrade", "pending-rollback")
-"""The states of a revision that Helm is applying, or was applying when it was killed."""
+PENDING: Final = ("pending-install", "pending-upgrade", "pending-rollback", "uninstalling")
+"""The states of a revision that Helm is working on, or was working on when it was killed."""
 _MAX_HISTORY: Final = 10
 _NAME_FLAG: Final = re.compile(r"(?<!\S)--name-template[= ]([\w.-]+)(?!\S)")
 

@@ -17,7 +17,7 @@ from crdkit.checkers.manifests.parse.documents import NoInput
 from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.live.connection import LiveCluster
 
-_RECORDS: Final = f"owner=helm,status in (deployed,failed,uninstalling,uninstalled,{','.join(releases.PENDING)})"
+_RECORDS: Final = f"owner=helm,status in (deployed,failed,uninstalled,{','.join(releases.PENDING)})"
 """Selects every record that can be a release's last. An earlier one may have stayed pending."""
 
 
@@ -45,7 +45,7 @@ class InstalledReleases:
         chosen = self._name or next(iter(of_chart), "")
         if revision := self._revisions.get(chosen):
             if (status := string_at(revision, "info", "status")) in releases.PENDING:
-                advice = "wait for that operation, or if it was interrupted, use helm rollback or helm uninstall"
+                advice = "wait for that operation, or if it was interrupted, roll back or uninstall the release"
                 raise NoInput(
                     f"the release {self._namespace}/{chosen} is {status}, so Helm rejects an upgrade; {advice}"
                 )
