@@ -427,17 +427,22 @@ def test_release_whose_helm_was_killed_is_rejected(each_helm: Path, is_installed
     assert_agreement(each_helm, "")
 
 
-def test_release_whose_uninstall_was_killed_is_rejected(each_helm: Path) -> None:
+@pytest.mark.parametrize("has_failed_upgrade", [False, True])
+def test_killed_uninstall_needs_a_deployed_revision(each_helm: Path, has_failed_upgrade: bool) -> None:
     spec = {"restartPolicy": "Never", "containers": [{"name": "a", "image": "a"}]}
     chart = [config_map("a"), obj("Pod", "hook", metadata={"annotations": {"helm.sh/hook": "pre-delete"}}, spec=spec)]
+    chart.append(settings_of_release("x{{ .Values.a }}"))
     prepare(Case(chart, [], chart), each_helm)
+    if has_failed_upgrade:
+        assert "immutable" in deploy(each_helm, "--set=a=1").stderr
     with subprocess.Popen([each_helm, "uninstall", "web"]) as helm:
         try:
             wait_until(lambda: kubectl("get pods -o name"))
         finally:
             helm.kill()
-    assert "is uninstalling" in crdkit("validate", "chart", "--against=cluster:").stdout
-    assert "has no deployed releases" in deploy(each_helm).stderr
+    result = crdkit("validate", "chart", "--against=cluster:")
+    assert ("is uninstalling" in result.stdout) is not has_failed_upgrade
+    assert result.exit_code == deploy(each_helm).returncode == int(not has_failed_upgrade)
 
 
 def test_values_of_a_failed_revision_do_not_count(each_helm: Path) -> None:

@@ -167,8 +167,11 @@ def current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonObj
 
 def pending_revision(records: Iterable[JsonObject]) -> JsonObject | None:
     """Return the last revision among the records of one release if it is pending, so that Helm rejects an upgrade."""
-    last = max(records, key=_number_of)
-    return _decode(last) if string_at(last, "metadata", "labels", "status") in PENDING else None
+    ordered = sorted(records, key=_number_of)
+    *earlier, last = (string_at(secret, "metadata", "labels", "status") for secret in ordered)
+    if last == "uninstalling" and "deployed" in earlier:  # Helm upgrades from that earlier revision.
+        return None
+    return _decode(ordered[-1]) if last in PENDING else None
 
 
 def _number_of(secret: JsonObject) -> str:
