@@ -170,8 +170,9 @@ async def test_migration_resumes_after_a_restart():
             await api.request("create", body=kiln(name, version="v1beta1"), version="v1beta1")
         await switch(api)
         webhook.held["b"] = asyncio.Event()
+        webhook.reviews.clear()
         await create_migration(api)
-        await eventually(lambda: webhook.converted[-1:] == ["b"])
+        await eventually(lambda: "b" in webhook.converted)  # The migrated "a" may be converted for the cache later.
         assert [
             item["type"] for item in (await api.request("get", "m", of=MIGRATIONS)).body["status"]["conditions"]
         ] == ["Running"]
