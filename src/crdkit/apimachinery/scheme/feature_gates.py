@@ -36,3 +36,8 @@ def is_enabled(gate: str, kube: KubeVersion) -> bool:
     """Return whether a feature gate, such as ``DRAAdminAccess``, is on. A gate that the release lacks is off."""
     known = known_gates(kube).get(gate)
     return known is not None and known.default != (gate in kube.flipped_gates)
+
+
+def is_turned_off(gate: str, kube: KubeVersion) -> bool:
+    """Return whether the user has turned off a feature gate that is on by default."""
+    return gate in kube.flipped_gates and not is_enabled(gate, kube)

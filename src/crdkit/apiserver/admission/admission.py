@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme import kinds
+from crdkit.apimachinery.scheme.feature_gates import is_turned_off
 from crdkit.apiserver.admission.configurations import Configurations
 from crdkit.apiserver.admission.context import PluginContext
 from crdkit.apiserver.admission.namespaces import Namespaces
@@ -39,6 +40,8 @@ class Admission:
         disabled_plugins: Collection[str] = (),
         has_local_webhooks: bool = False,
     ) -> None:
+        if is_turned_off("MutatingAdmissionPolicy", kube):  # Its API is still served, but its plugin does nothing.
+            disabled_plugins = (*disabled_plugins, "MutatingAdmissionPolicy")
         self.configurations = Configurations(cache, disabled_plugins)
         self.namespaces = Namespaces(cache)
         self.mutating_prefilter = Prefilter(
