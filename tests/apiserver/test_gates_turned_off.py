@@ -2,6 +2,7 @@
 
 import pytest
 
+from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.testing import Server
 
 ADMISSION = "admissionregistration.k8s.io/v1"
@@ -28,3 +29,5 @@ def test_migration_api_is_served_only_with_its_gate(is_on):
     with Server(kube_version="1.37", feature_gates={"StorageVersionMigrator": is_on}) as server:
         kinds = {kind.kind for kind in server._backend.server.registry.kinds()}
         assert ("StorageVersionMigration" in kinds) is is_on
+        # Helm's capabilities and the hints of validate come from this table.
+        assert kinds == {kind.kind for kind in all_kinds(server._backend.server.registry.kube)}

@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.apimachinery.scheme.feature_gates import is_enabled
+from crdkit.apimachinery.scheme.feature_gates import is_enabled, is_turned_off
 from crdkit.apimachinery.scheme.table_files import DATA_DIRECTORY, Row, parse_entries
 from crdkit.apimachinery.scheme.types import find_type_name, to_openapi_name, type_name_for_kind
 
@@ -124,6 +124,8 @@ def all_kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
     """
     settings = dict(kube.apis)
     kinds = (kind for kind in known_kinds(kube) if settings.get(kind.resource_path, not kind.optional))
+    if is_turned_off("StorageVersionMigrator", kube):  # Where this gate is off by default, the kind stays.
+        kinds = (kind for kind in kinds if kind.kind != "StorageVersionMigration")
     return tuple(kind for kind in kinds if not kind.gate or is_enabled(kind.gate, kube))
 
 

@@ -7,7 +7,6 @@ from typing import Final, Protocol
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import PageNotFound, StatusError, bad_request, failure, not_found
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apimachinery.scheme.feature_gates import is_turned_off
 from crdkit.apimachinery.scheme.kinds import MIGRATION, BuiltinKind, all_kinds
 from crdkit.apiserver.admission.admission import Admission
 from crdkit.apiserver.aggregation.client import ExtensionClient
@@ -104,11 +103,10 @@ class Registry:
         self.extensions = extensions
         # Where the migration API is optional, it is served only if a controller will carry migrations out.
         by_default = controllers or kube.has(Feature.MIGRATION_API_BY_DEFAULT)
-        may_migrate = not is_turned_off("StorageVersionMigrator", kube)
         self._kinds = [
             kind
             for kind in all_kinds(kube)
-            if kind.kind != MIGRATION.kind or (may_migrate and dict(kube.apis).get(kind.resource_path, by_default))
+            if kind.kind != MIGRATION.kind or dict(kube.apis).get(kind.resource_path, by_default)
         ]
         self._builtin = {(kind.group, kind.version, kind.plural): self._create_resource(kind) for kind in self._kinds}
         self.admission = Admission(
