@@ -1,31 +1,64 @@
-"""Derive long, repetitive inputs from a pattern's syntax tree and match them under a limit on CPU time."""
+"""Derive long, repetitive inputs from a pattern's syntax tree, and see how the CPU time grows with their length."""
 
+import math
 import re
 import signal
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
 from re import _compiler, _parser
 from typing import Any
 
-LENGTH = 40_000
-CPU_SECONDS = 0.3
-"""Linear matching takes a few milliseconds and quadratic matching takes seconds. Other processes do not count."""
+SHORT_LENGTH = 10_000
+"""A repetition looks quadratic up to its bound, so this is twice the largest bound in crdkit's patterns."""
+LONG_LENGTH = 80_000
+MAX_GROWTH = 24
+"""About the geometric mean of 8 and 64, by which linear and quadratic time grow from the short input to the long."""
+MIN_SECONDS = 0.0005
+"""A short input that takes less is accepted, because the timer that limits the long one counts in milliseconds."""
+MAX_SECONDS = 2.0
+"""A short input that takes more is reported at once, because an exponential match would never end."""
+ATTEMPTS = 3
+"""On a busy machine, about one measurement in a thousand exceeds `MAX_GROWTH` by chance."""
 ALPHABET = "0a1A -." + "".join(map(chr, range(256)))
 
 
 def find_slow_input(pattern: re.Pattern[Any], method: str) -> str | None:
-    """Return a description of an input on which the pattern's method exceeds the limit, or None."""
+    """Return a description of an input on which the pattern's method takes more than linear time, or None."""
     signal.signal(signal.SIGVTALRM, _interrupt)
     for prefix, unit in sorted(set(_attacks(_parser.parse(pattern.pattern, pattern.flags), ""))):
         for suffix in ("", "!\n\0"):
-            string = prefix + unit * (LENGTH // len(unit)) + suffix
-            subject = string if isinstance(pattern.pattern, str) else string.encode("latin-1")
-            try:
-                signal.setitimer(signal.ITIMER_VIRTUAL, CPU_SECONDS)
-                getattr(pattern, method)(subject)
-                signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-            except TimeoutError:
+            cpu_seconds = partial(_cpu_seconds, pattern, method, prefix, unit, suffix)
+            if not any(_is_linear(cpu_seconds) for _ in range(ATTEMPTS)):
                 return f"{prefix!r} + {unit!r} * n + {suffix!r}"
     return None
+
+
+def _is_linear(cpu_seconds: Callable[..., float]) -> bool:
+    """Return whether the long input takes at most `MAX_GROWTH` times as long as the short one.
+
+    A limit in seconds would fail a linear pattern with a long lookahead on a slow machine.
+    """
+    short = cpu_seconds(length=SHORT_LENGTH, limit=MAX_SECONDS)
+    if short == math.inf:
+        return False
+    return short < MIN_SECONDS or cpu_seconds(length=LONG_LENGTH, limit=MAX_GROWTH * short) < math.inf
+
+
+def _cpu_seconds(
+    pattern: re.Pattern[Any], method: str, prefix: str, unit: str, suffix: str, length: int, limit: float
+) -> float:
+    """Return the CPU time of a match on an input of about that length, or infinity if it exceeds the limit."""
+    string = prefix + unit * (length // len(unit)) + suffix
+    subject = string if isinstance(pattern.pattern, str) else string.encode("latin-1")
+    start = time.process_time()
+    try:
+        signal.setitimer(signal.ITIMER_VIRTUAL, limit)
+        getattr(pattern, method)(subject)
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+    except TimeoutError:
+        return math.inf
+    return time.process_time() - start
 
 
 def _interrupt(*_: object) -> None:
