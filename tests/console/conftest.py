@@ -12,6 +12,8 @@ from tests.support.requirements import Requirement
 
 UNUSED_FEATURES = "PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess"
 """With these, Chromium starts extra processes for each new window, which takes a quarter of the tests' CPU time."""
+CRASHING_FEATURE = "RenderDocument"
+"""With it, a reload replaces the frame, and Chromium 156 can crash as it detaches DevTools from the old one."""
 
 
 @pytest.fixture(scope="module")
@@ -27,7 +29,7 @@ def browser():
     from playwright.sync_api import expect, sync_playwright
 
     expect.set_options(timeout=TIMEOUT * 1000)
-    flags = [f"--disable-features={UNUSED_FEATURES}"]
+    flags = [f"--disable-features={UNUSED_FEATURES},{CRASHING_FEATURE}"]
     with sync_playwright() as playwright, playwright.chromium.launch(executable_path=CHROMIUM, args=flags) as browser:
         yield browser
 
