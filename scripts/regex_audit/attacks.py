@@ -16,8 +16,8 @@ MAX_GROWTH = 24
 """About the geometric mean of 8 and 64, by which linear and quadratic time grow from the short input to the long."""
 MIN_SECONDS = 0.0005
 """A short input that takes less is accepted, because the timer that limits the long one counts in milliseconds."""
-MAX_SECONDS = 2.0
-"""A short input that takes more is reported at once, because an exponential match would never end."""
+MAX_SECONDS = 1.0
+"""A short input that takes more fails without a try of the long one, because an exponential match never ends."""
 ATTEMPTS = 3
 """On a busy machine, about one measurement in a thousand exceeds `MAX_GROWTH` by chance."""
 ALPHABET = "0a1A -." + "".join(map(chr, range(256)))
