@@ -50,6 +50,7 @@ def test_directory_exists_and_is_no_file():
     assert not lookup.may_be_file(Path())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("path", "culprit"), [(".", "locked/inner"), ("locked/inner/b.yaml", "locked/inner/b.yaml")])
 def test_validate_does_not_skip_manifests(tmp_path, crdkit, path, culprit):
     for name in ("a.yaml", "locked/inner/b.yaml"):
@@ -59,6 +60,7 @@ def test_validate_does_not_skip_manifests(tmp_path, crdkit, path, culprit):
     assert f"cannot read {culprit}: Permission denied" in result.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", [0o000, 0o600])
 @pytest.mark.parametrize("pattern", ["*/*.yaml", "**/*.yaml", "*/a.yaml"])
 def test_pattern_does_not_skip_a_directory_unless_it_is_excluded(tmp_path, crdkit, pattern, mode):
@@ -70,6 +72,7 @@ def test_pattern_does_not_skip_a_directory_unless_it_is_excluded(tmp_path, crdki
     assert crdkit("validate", pattern, "--exclude", "locked", mode=mode).returncode == 0
 
 
+@pytest.mark.slow
 def test_closed_directory_is_no_match_of_a_pattern(tmp_path, crdkit):
     (tmp_path / "a.yaml").write_text(CONFIG_MAP)
     assert "*/typo.yaml does not exist" in crdkit("validate", "a.yaml", "*/typo.yaml", "--exclude", "locked").stderr
@@ -88,6 +91,7 @@ def test_chart_does_not_lose_files(tmp_path, crdkit, options):
     assert "cannot read locked: Permission denied" in result.stdout + result.stderr
 
 
+@pytest.mark.slow
 def test_link_that_is_no_manifest_and_leaves_the_checkout_is_skipped(tmp_path, crdkit):
     (tmp_path / "project/.git").mkdir(parents=True)
     (tmp_path / "project/a.yaml").write_text(CONFIG_MAP)
@@ -95,6 +99,7 @@ def test_link_that_is_no_manifest_and_leaves_the_checkout_is_skipped(tmp_path, c
     assert crdkit("validate", "project").returncode == 0
 
 
+@pytest.mark.slow
 def test_validate_does_not_ignore_its_configuration(tmp_path, crdkit):
     (tmp_path / "a.yaml").write_text(CONFIG_MAP)
     (tmp_path / ".crdkit.yaml").symlink_to("locked/crdkit.yaml")
@@ -103,6 +108,7 @@ def test_validate_does_not_ignore_its_configuration(tmp_path, crdkit):
     assert "Permission denied" in result.stderr
 
 
+@pytest.mark.slow
 def test_next_kubeconfig_does_not_choose_the_cluster(tmp_path, crdkit, decoy):
     decoy.write_kubeconfig(tmp_path / "other")
     result = crdkit("versions", "migrate-storage", "kites.example.com", KUBECONFIG="locked/config:other")

@@ -1,6 +1,8 @@
 import subprocess
 import sys
 
+import pytest
+
 PROGRAM = """
 import sys, pytest
 
@@ -21,6 +23,7 @@ sys.exit(status)
 """
 
 
+@pytest.mark.slow
 def test_the_plugin_loads_beside_a_finder_that_asks_all_others_as_coverage_tools_do(tmp_path):
     (tmp_path / "test_nothing.py").write_text("def test_nothing(): pass\n")
     result = subprocess.run([sys.executable, "-c", PROGRAM], cwd=tmp_path, capture_output=True, text=True, check=False)

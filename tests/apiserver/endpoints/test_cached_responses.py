@@ -138,6 +138,7 @@ async def check_watch(registry, of, query, expected):
         assert await protobuf.render_events(DEFAULT, lines) == b"".join(frames)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("seed", "limit"), [(1, 1 << 20), (2, 1 << 20), (3, 6000)])
 async def test_caches_do_not_change_responses(seed, limit, monkeypatch):
     monkeypatch.setattr(protobuf, "listed", LRUCache(limit))

@@ -96,6 +96,7 @@ def survivors(copy: str, hidden: str, frame: str) -> list[str]:
     return sorted(triple for triple in triples if triple.isalnum() and triple in hidden and triple not in frame)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("container", CONTAINERS)
 @pytest.mark.parametrize("seed", range(3))
 def test_no_generated_password_survives(container: str, seed: int) -> None:
@@ -213,6 +214,7 @@ def test_the_last_lines_of_a_file_and_of_an_unknown_key_are_hidden() -> None:
     assert starred(known(), f"| {line}\n| Dtu9\n| -----END PRIVATE KEY-----\npanic") == "| •\npanic"
 
 
+@pytest.mark.slow
 def test_each_of_many_similar_files_is_hidden_whole() -> None:
     files = [CONFIGURATION.replace("100", f"tenant{number}") for number in range(300)]
     values = known(*files)

@@ -6,6 +6,8 @@ from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
 from scripts import public_crds
 from tests.support.requirements import Requirement
 
+pytestmark = pytest.mark.slow
+
 AVAILABLE = public_crds.DIRECTORY.is_dir()
 PROJECTS = (
     "cert-manager",

@@ -148,6 +148,7 @@ def test_every_malformed_manifest_is_accounted_for(settings: Settings) -> None:
         assert {subject.number for subject in subjects} >= set(range(len(new)))
 
 
+@pytest.mark.slow
 @Requirement.SHARED_DATA.skip_unless(INSTALLS.is_dir())
 def test_public_installs_are_valid(settings: Settings) -> None:
     manifests = read_source(str(INSTALLS))

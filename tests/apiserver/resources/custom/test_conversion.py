@@ -144,6 +144,7 @@ async def test_namespace_stays_terminating_while_the_webhook_fails(api, webhook,
         await controller.stop()
 
 
+@pytest.mark.slow
 async def test_garbage_is_collected_only_when_the_webhook_works(api, webhook):
     owner = {"apiVersion": "example.com/v1", "kind": "Kiln", "name": "gone", "uid": "1"}
     orphan = kiln("bad", spec={"host": "a", "port": "1"}, metadata={"ownerReferences": [owner]})

@@ -224,6 +224,7 @@ def test_two_versions_of_one_crd():
     )
 
 
+@pytest.mark.slow
 @Requirement.SHARED_DATA.skip_unless(PAIRS.is_dir())
 def test_released_crds():
     labels = dict(line.split("\t")[:2] for line in (PAIRS / "CHANGES.tsv").read_text().splitlines()[1:])
