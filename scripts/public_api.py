@@ -23,7 +23,7 @@ import crdkit.testing
 from crdkit.checkers.crd_tests import file_format
 from crdkit.cli import config
 from crdkit.cli.main import main
-from crdkit.testing import plugin
+from crdkit.testing.plugin import fixtures
 from scripts.support import ROOT
 
 DIRECTORY: Final = ROOT / "tests/stability"
@@ -74,9 +74,9 @@ def configuration() -> Iterator[str]:
         action = yaml.safe_load((ROOT / path).read_text(encoding="utf-8"))
         yield from (f"{path}: {name}" for name in action.get("inputs", ()))
         yield from (f"{path}: output {name}" for name in action.get("outputs", ()))
-    yield from (f"pytest: fixture {name}" for name in vars(plugin) if name.startswith("apiserver"))
+    yield from (f"pytest: fixture {name}" for name in vars(fixtures) if name.startswith("apiserver"))
     parser = Mock()
-    plugin.pytest_addoption(parser)
+    fixtures.pytest_addoption(parser)
     yield from (f"pytest: {call.args[0]}" for call in parser.getgroup().addoption.call_args_list)
     yield from (f"pytest: {call.args[0]} {call.kwargs.get('type', 'string')}" for call in parser.addini.call_args_list)
 

@@ -17,8 +17,6 @@ def test_module_with_names_only_for_type_checking_keeps_its_annotations_as_text(
     assert [path for path in modules if "\nfrom __future__ import annotations\n" not in texts[path]] == []
 
 
-@pytest.mark.parametrize(
-    "name", ["simulation/supervision/python_site/sitecustomize.py", "testing/envtest/kind/pytest_plugin.py"]
-)
+@pytest.mark.parametrize("name", ["isolation/python_site/sitecustomize.py", "testing/envtest/kind/pytest_plugin.py"])
 def test_module_that_the_programs_of_users_import_has_the_syntax_of_an_old_python(name):
     assert ast.parse((SOURCE / name).read_text(), feature_version=(3, 8)).body

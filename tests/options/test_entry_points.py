@@ -15,8 +15,9 @@ from crdkit.options.declarations import OPTIONS, EntryPoint, Option, Options, Se
 from crdkit.options.syntax import FLAG
 from crdkit.options.values import DEFAULT_OPTIONS
 from crdkit.simulation.programs.options import resolve_commands
-from crdkit.testing import Server, plugin
+from crdkit.testing import Server
 from crdkit.testing.envtest import apiserver_flags, assets
+from crdkit.testing.plugin import fixtures
 from tests.support.cli.commands import crdkit
 
 TEXTS = {
@@ -165,11 +166,11 @@ def test_pytest(option: Option, monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     lines = [f"{given.setting} = {text_of(given)}" for given in with_needs(option)]
     Path("pytest.ini").write_text("\n".join(["[pytest]", *lines]).replace(f"{tmp_path}/", ""))
-    config = pytest.Config.fromdictargs({"plugins": []}, ["-s", "-p", plugin.__name__])
+    config = pytest.Config.fromdictargs({"plugins": []}, ["-s", "-p", fixtures.__name__])
     try:
-        plugin.pytest_configure(config)
-        options = Server(**config.stash[plugin._OPTIONS])._options
-        check_arrival(option, options | {"trace_file": plugin._chosen_trace_file(config)})
+        fixtures.pytest_configure(config)
+        options = Server(**config.stash[fixtures._OPTIONS])._options
+        check_arrival(option, options | {"trace_file": fixtures._chosen_trace_file(config)})
     finally:
         config._ensure_unconfigure()
 

@@ -18,7 +18,7 @@ class Outdated:
 
 sys.meta_path[:0] = [Outdated(), AsksAllOthers()]
 status = pytest.main(["-q", "-p", "no:cacheprovider"])
-assert "crdkit.testing.plugin" in AsksAllOthers.seen
+assert "crdkit.testing.plugin.fixtures" in AsksAllOthers.seen
 sys.exit(status)
 """
 

@@ -10,7 +10,7 @@ from functools import wraps
 from typing import Any, Final
 from weakref import WeakSet
 
-from crdkit.simulation.supervision.python_site.sitecustomize import OFFICIAL_CLIENTS, ImportHook
+from crdkit.isolation.python_site.sitecustomize import OFFICIAL_CLIENTS, ImportHook
 
 _CURRENT: Final[WeakSet[Any]] = WeakSet()
 """The official clients' ``Discoverer`` objects that have read their APIs since the last reset."""

@@ -1,4 +1,7 @@
-"""What pytest loads in every environment that has crdkit. It must not harm a suite whose pytest is too old."""
+"""What pytest loads in every environment that has crdkit. It must not harm a suite whose pytest is too old.
+
+An editable installation records the name of this module, so moving it would break pytest after a pull.
+"""
 
 import inspect
 import sys
@@ -45,7 +48,7 @@ if _hook in sys.meta_path:
     sys.meta_path.insert(sys.meta_path.index(_hook), _WithoutRewriting(_hook))
 
 if hasattr(pytest, "StashKey") and "wrapper" in inspect.signature(pytest.hookimpl).parameters:
-    pytest_plugins = ["crdkit.testing.plugin"]
+    pytest_plugins = ["crdkit.testing.plugin.fixtures"]
 else:
 
     @pytest.fixture(scope="session")

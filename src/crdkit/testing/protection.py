@@ -8,8 +8,8 @@ from functools import wraps
 from typing import Any, Final
 from unittest.mock import patch
 
+from crdkit.isolation.python_site import sitecustomize
 from crdkit.simulation.supervision import user_clusters
-from crdkit.simulation.supervision.python_site import sitecustomize
 from crdkit.testing import connection_guard
 
 _POD_HOOK: Final = sitecustomize.ImportHook(sitecustomize.POD_PATCHES)

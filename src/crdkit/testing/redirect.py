@@ -16,8 +16,8 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, SupportsIndex
 
+from crdkit.isolation.python_site.sitecustomize import OFFICIAL_CLIENTS, ImportHook
 from crdkit.simulation.supervision import user_clusters
-from crdkit.simulation.supervision.python_site.sitecustomize import OFFICIAL_CLIENTS, ImportHook
 from crdkit.testing import connection_guard
 from crdkit.testing.protection import protected
 

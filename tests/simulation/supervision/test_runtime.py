@@ -156,7 +156,8 @@ async def test_missing_working_directory_is_created_privately(shell: Shell, outs
 
 WRITE_TO_MOUNTS = """
 import os, pathlib, sys
-from crdkit.simulation.supervision.linux import file_tree, namespaces
+from crdkit.simulation.supervision.linux import file_tree
+from crdkit.system import namespaces
 directory, staging = map(pathlib.Path, sys.argv[1:3])
 namespaces.unshare(namespaces.Namespace.MOUNT)
 namespaces.mount("tmpfs", directory / "deep/mount")
@@ -194,7 +195,8 @@ async def test_private_files_are_bounded(shell: Shell) -> None:
 def test_mount_below_tmp_stays_readable(in_tmp: Path) -> None:
     require_user_namespaces()
     code = (
-        "import pathlib, sys; from crdkit.simulation.supervision.linux import file_tree, namespaces\n"
+        "import pathlib, sys; from crdkit.simulation.supervision.linux import file_tree\n"
+        "from crdkit.system import namespaces\n"
         "namespaces.unshare(namespaces.Namespace.MOUNT); directory = pathlib.Path(sys.argv[1])\n"
         "namespaces.mount('tmpfs', directory); (directory / 'file').write_text('mounted')\n"
         "tree = file_tree.FileTree(directory); tree.add_container_directories(); tree.enter(directory)\n"

@@ -190,7 +190,8 @@ def covered(home: Path, privileges: str, script: str) -> subprocess.CompletedPro
     require_user_namespaces()
     program = f"""
 import ctypes, encodings.ascii, os, pwd, subprocess, sys
-from crdkit.simulation.supervision.linux import namespaces, private_mounts, users
+from crdkit.simulation.supervision.linux import private_mounts, users
+from crdkit.system import namespaces
 from crdkit.simulation.supervision.specs import DEFAULT_CAPABILITIES, CAPABILITIES
 from crdkit.simulation.supervision.user_clusters import Cover
 {privileges}

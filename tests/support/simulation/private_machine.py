@@ -54,7 +54,7 @@ def become(user: int) -> None:
 
 
 def _set_up() -> None:
-    from crdkit.simulation.supervision.linux import namespaces
+    from crdkit.system import namespaces
 
     assert os.getpid() == 1
     os.umask(0o022)
@@ -78,7 +78,7 @@ def _set_up() -> None:
 
 def _replace_with_open_directory(directory: Path, needed: list[Path]) -> None:
     """Replace a directory such as /root with one that every user can enter, and that leads to the ``needed`` paths."""
-    from crdkit.simulation.supervision.linux import namespaces
+    from crdkit.system import namespaces
 
     os.chdir(directory)
     namespaces.mount("tmpfs", directory, "mode=755")

@@ -18,7 +18,7 @@ from crdkit.apimachinery.scheme.protobuf import envelope
 from crdkit.apiserver.endpoints.messages import PROTOBUF
 from crdkit.apiserver.trace.lines import ChangeLine
 from crdkit.testing import Denied, Rejected, Server, WaitTimeout
-from crdkit.testing.reports import TestTrace
+from crdkit.testing.plugin.reports import TestTrace
 from crdkit.testing.server import backend_of
 from crdkit.testing.traces import reading
 from tests.support.testing.kites import KITES, kite

@@ -32,11 +32,11 @@ from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.applier import Applier
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options, usage_errors
+from crdkit.isolation.python_site.sitecustomize import write_service_account
 from crdkit.options.declarations import EntryPoint, Options
 from crdkit.simulation.programs.options import resolve_programs
 from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.isolation import isolated
-from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
 from crdkit.simulation.supervision.user_clusters import python_site_variables
 from crdkit.system import SYSTEM

@@ -65,7 +65,8 @@ def main(request_file: str) -> int:
 def _isolate(staging: Path, mounts: Sequence[Mount]) -> None:
     if sys.platform != "linux":
         raise OSError(f"{sys.platform} has no namespaces")
-    from crdkit.simulation.supervision.linux import file_tree, namespaces  # noqa: PLC0415 (Linux only)
+    from crdkit.simulation.supervision.linux import file_tree  # noqa: PLC0415 (Linux only)
+    from crdkit.system import namespaces  # noqa: PLC0415 (Linux only)
 
     namespaces.unshare(namespaces.Namespace.MOUNT)
     tree = file_tree.FileTree(staging)

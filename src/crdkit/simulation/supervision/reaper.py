@@ -63,7 +63,7 @@ def main(settings: str, *arguments: str) -> int:
 
 def _join(pid: int) -> None:
     if sys.platform == "linux":
-        from crdkit.simulation.supervision.linux import namespaces  # noqa: PLC0415 (Linux only)
+        from crdkit.system import namespaces  # noqa: PLC0415 (Linux only)
 
         namespaces.join(pid)
 

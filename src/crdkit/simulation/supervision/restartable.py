@@ -14,10 +14,10 @@ from typing import Any, Final, override
 
 import psutil
 
+from crdkit.isolation.python_site.sitecustomize import write_service_account
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.network import LOOPBACK, assign_addresses
-from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.simulation.supervision.runtime import Runtime
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
 from crdkit.simulation.supervision.usage import Usage, measure

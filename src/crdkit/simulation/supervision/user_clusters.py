@@ -22,7 +22,7 @@ from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
 ALLOW_VARIABLE: Final = "CRDKIT_ALLOW_REAL_CLUSTER"
 TEST_KUBECONFIG_VARIABLE: Final = "CRDKIT_KUBECONFIG"
 """It repeats ``KUBECONFIG`` if crdkit has set that, so that an inner crdkit knows a test server from a real cluster."""
-PYTHON_SITE: Final = str(Path(__file__).with_name("python_site"))
+PYTHON_SITE: Final = str(Path(__file__).parents[2] / "isolation/python_site")
 """The directory that makes Python's clients use ``KUBECONFIG`` and not a pod's files, if it is on ``PYTHONPATH``."""
 DEAD_END: Final = f"https://127.0.0.1:14/crdkit-hides-your-cluster/unless/{ALLOW_VARIABLE}=1"
 """The server that clients find while there is no test server. They print the path when they fail to connect.

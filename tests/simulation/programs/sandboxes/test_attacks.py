@@ -41,7 +41,7 @@ CONTEXTS = {
 }
 ROLES = ("main", "hook", "probe", "exec", "terminal", "ephemeral", "ambush")
 KEEP_INPUT = "import os; dup2 = os.dup2; os.dup2 = lambda old, new: new and dup2(old, new); "
-ALLOW_TRACING = "import crdkit.simulation.supervision.linux.namespaces as n; n.forbid_tracing = lambda: None; "
+ALLOW_TRACING = "import crdkit.system.namespaces as n; n.forbid_tracing = lambda: None; "
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -23,10 +23,11 @@ assert sys.platform == "linux"
 
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision import messages
-from crdkit.simulation.supervision.linux import namespaces, users
+from crdkit.simulation.supervision.linux import users
 from crdkit.simulation.supervision.linux.file_tree import FileTree
-from crdkit.simulation.supervision.linux.namespaces import Namespace
 from crdkit.simulation.supervision.specs import ContainerSpec
+from crdkit.system import namespaces
+from crdkit.system.namespaces import Namespace
 
 
 class _Program(NamedTuple):

@@ -20,10 +20,11 @@ from typing import Final, NamedTuple
 assert sys.platform == "linux"
 
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
-from crdkit.simulation.supervision.linux import namespaces, unmapped
-from crdkit.simulation.supervision.linux.namespaces import MountFlag
+from crdkit.simulation.supervision.linux import unmapped
 from crdkit.simulation.supervision.pinning import create_directories, pinned
 from crdkit.simulation.supervision.specs import TEMPORARY_DIRECTORIES, Mount
+from crdkit.system import namespaces
+from crdkit.system.namespaces import MountFlag
 
 _SIZE: Final = "size=1g"
 """The limit of each file system in memory, such as the one that takes a container's writes to the overlays."""

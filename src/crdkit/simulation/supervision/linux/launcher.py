@@ -12,7 +12,7 @@ from pathlib import Path
 assert sys.platform == "linux"
 
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
-from crdkit.simulation.supervision.linux import namespaces
+from crdkit.system import namespaces
 
 
 def main(descriptor: str, *command: str) -> int:

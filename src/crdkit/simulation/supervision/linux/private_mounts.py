@@ -14,8 +14,8 @@ from typing import Final
 assert sys.platform == "linux"
 
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
-from crdkit.simulation.supervision.linux import namespaces
 from crdkit.simulation.supervision.specs import CAPABILITIES
+from crdkit.system import namespaces
 
 _SET_UID: Final = CAPABILITIES.index("SETUID")
 _SYS_ADMIN: Final = CAPABILITIES.index("SYS_ADMIN")

@@ -20,9 +20,10 @@ assert sys.platform == "linux"
 
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision import messages
-from crdkit.simulation.supervision.linux import container_init, namespaces, netlink, users
-from crdkit.simulation.supervision.linux.namespaces import MountFlag, Namespace
+from crdkit.simulation.supervision.linux import container_init, netlink, users
 from crdkit.simulation.supervision.specs import GATEWAY, ContainerSpec, Identity, Mount
+from crdkit.system import namespaces
+from crdkit.system.namespaces import MountFlag, Namespace
 
 _OWN_NETWORK: Final = "/proc/self/ns/net"
 _POD_NAMESPACES: Final = ("net", "mnt", "user")

@@ -15,9 +15,9 @@ assert sys.platform == "linux"
 
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision import messages
-from crdkit.simulation.supervision.linux import namespaces
-from crdkit.simulation.supervision.linux.namespaces import Namespace
 from crdkit.simulation.supervision.specs import CAPABILITIES, Identity
+from crdkit.system import namespaces
+from crdkit.system.namespaces import Namespace
 
 _NUMBER_OF_IDS: Final = 2**32 - 1
 

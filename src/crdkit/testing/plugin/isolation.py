@@ -1,6 +1,6 @@
 """The part of the pytest plugin that keeps tests from the user's clusters, and from what earlier tests have left.
 
-PYTEST_DONT_REWRITE, or pytest warns that `plugin` has already imported this module.
+PYTEST_DONT_REWRITE, or pytest warns that `fixtures` has already imported this module.
 """
 
 # ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)

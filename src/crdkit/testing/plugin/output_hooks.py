@@ -1,6 +1,6 @@
-"""Passes what pytest is about to print to `plugin_output`, which is imported only if there may be a server.
+"""Passes what pytest is about to print to `output`, which is imported only if there may be a server.
 
-PYTEST_DONT_REWRITE, or pytest warns that `plugin` has already imported this module.
+PYTEST_DONT_REWRITE, or pytest warns that `fixtures` has already imported this module.
 """
 
 import sys
@@ -17,19 +17,19 @@ import pytest
 def pytest_runtest_logreport(report: pytest.TestReport) -> None:
     """Finish the report of a subtest, which gets its captured output after it has been made."""
     if hasattr(report, "context") and may_have_server():
-        from crdkit.testing import plugin_output
+        from crdkit.testing.plugin import output
 
-        plugin_output.finish_sections(report)
+        output.finish_sections(report)
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, object, object]:
-    """Let `plugin_output` know when a fixture is set up that outlasts its test."""
+    """Let `output` know when a fixture is set up that outlasts its test."""
     if request.scope == "function" or not may_have_server():
         return (yield)
-    from crdkit.testing import plugin_output
+    from crdkit.testing.plugin import output
 
-    with plugin_output.wider_fixture():
+    with output.wider_fixture():
         return (yield)
 
 
@@ -38,22 +38,22 @@ def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest
     """Finish the report of a module, which may have used a server when it was imported."""
     report = yield
     if (report.longrepr or report.sections) and may_have_server():
-        from crdkit.testing import plugin_output
+        from crdkit.testing.plugin import output
 
-        plugin_output.finish(report)
+        output.finish(report)
     return report
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_load_initial_conftests() -> Generator[None]:
-    """Let `plugin_output` see the error of a ``conftest.py`` that is imported before there are any reports."""
+    """Let `output` see the error of a ``conftest.py`` that is imported before there are any reports."""
     with _unreported_errors():
         return (yield)
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_cmdline_main() -> Generator[None, object, object]:
-    """Let `plugin_output` see an error that ends the process, such as one in ``pytest_sessionfinish``."""
+    """Let `output` see an error that ends the process, such as one in ``pytest_sessionfinish``."""
     with _unreported_errors():
         return (yield)
 
@@ -64,9 +64,9 @@ def _unreported_errors() -> Iterator[None]:
         yield
     except Exception as error:
         if may_have_server():
-            from crdkit.testing import plugin_output
+            from crdkit.testing.plugin import output
 
-            plugin_output.check_unreported_error(error)
+            output.check_unreported_error(error)
         raise
 
 
@@ -74,26 +74,26 @@ def _unreported_errors() -> Iterator[None]:
 def pytest_internalerror(excrepr: object) -> None:
     """Finish an error in a hook, such as one that installs manifests when the session starts."""
     if may_have_server():
-        from crdkit.testing import plugin_output
+        from crdkit.testing.plugin import output
 
-        plugin_output.finish_internal_error(excrepr)
+        output.finish_internal_error(excrepr)
 
 
 def pytest_runtest_logstart() -> None:
-    """Let `plugin_output` know that a test begins."""
+    """Let `output` know that a test begins."""
     if may_have_server():
-        from crdkit.testing import plugin_output
+        from crdkit.testing.plugin import output
 
-        plugin_output.begin_test()
+        output.begin_test()
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_warning_recorded(warning_message: warnings.WarningMessage) -> None:
     """Finish a warning that no test has caught."""
     if may_have_server():
-        from crdkit.testing import plugin_output
+        from crdkit.testing.plugin import output
 
-        plugin_output.finish_warning(warning_message)
+        output.finish_warning(warning_message)
 
 
 def may_have_server() -> bool:

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final, override
 import pytest
 
 from crdkit.testing.backend import Backend
-from crdkit.testing.plugin_output import printable
+from crdkit.testing.plugin.output import printable
 from crdkit.testing.traces import files
 from crdkit.testing.traces.live import Failure, LiveSection, Pieces
 

@@ -20,13 +20,13 @@ import pytest
 
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions, options_of
 from crdkit.options.syntax import output_path
-from crdkit.testing import plugin_isolation, plugin_output_hooks
+from crdkit.testing.plugin import isolation, output_hooks
 
 if TYPE_CHECKING:
-    from crdkit.testing.reports import TestTrace  # noqa: F401 (the type of a stash key)
+    from crdkit.testing.plugin.reports import TestTrace  # noqa: F401 (the type of a stash key)
     from crdkit.testing.server import Server
 
-pytest_plugins = [plugin_isolation.__name__, plugin_output_hooks.__name__]
+pytest_plugins = [isolation.__name__, output_hooks.__name__]
 
 _OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
@@ -65,7 +65,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     With ``crdkit_autostart``, such a client finds the test server.
     """
     if _is_configured(early_config):
-        plugin_isolation.protect(early_config)
+        isolation.protect(early_config)
     if _has_autostart(early_config):
         _read_options(early_config)
         try:
@@ -225,7 +225,7 @@ def _warn_of_omissions(server: Server, item: pytest.Item) -> None:
 def _warn_of_setup(server: Server) -> None:
     """Warn about the rules that all tests share and none has used, and about programs that started badly."""
     from crdkit.testing.errors import SimulationWarning
-    from crdkit.testing.plugin_output import printable
+    from crdkit.testing.plugin.output import printable
     from crdkit.testing.server import backend_of
 
     backend = backend_of(server)
@@ -273,7 +273,7 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, obje
     try:
         return (yield)
     finally:
-        redirected = plugin_isolation.redirected(request.config, server, request.fixturenames)
+        redirected = isolation.redirected(request.config, server, request.fixturenames)
         request.addfinalizer(partial(redirection.enter_context, redirected))
 
 
@@ -281,7 +281,7 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, obje
 def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> Generator[None]:
     """Stop pointing Kubernetes clients at the test server, once the test's fixtures have been torn down."""
     try:
-        with item.stash.get(_REDIRECTION, ExitStack()), plugin_isolation.completed_teardown(item, nextitem):
+        with item.stash.get(_REDIRECTION, ExitStack()), isolation.completed_teardown(item, nextitem):
             return (yield)
     finally:
         _raise_handler_error(item.config)
@@ -293,10 +293,10 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Add what the server saw to the report of a failed test, and the caveats about a pass to that of another."""
     report = yield
-    if (report.longrepr or report.sections or report.user_properties) and plugin_output_hooks.may_have_server():
-        from crdkit.testing import plugin_output
+    if (report.longrepr or report.sections or report.user_properties) and output_hooks.may_have_server():
+        from crdkit.testing.plugin import output
 
-        plugin_output.finish(report)
+        output.finish(report)
     if (trace := item.stash.get(_TRACE, None)) is None:
         return report
     if report.failed:
@@ -321,13 +321,13 @@ def pytest_runtest_makereport(
 
 def _redirect(item: pytest.Item, server: Server) -> None:
     item.stash[_SERVER] = server
-    redirected = plugin_isolation.redirected(item.config, server, getattr(item, "fixturenames", ()))
+    redirected = isolation.redirected(item.config, server, getattr(item, "fixturenames", ()))
     item.stash.setdefault(_REDIRECTION, ExitStack()).enter_context(redirected)
     _begin_trace(item, server)
 
 
 def _begin_trace(item: pytest.Item, server: Server) -> None:
-    from crdkit.testing.reports import TestTrace
+    from crdkit.testing.plugin.reports import TestTrace
     from crdkit.testing.server import backend_of
     from crdkit.testing.traces import files
 
@@ -394,7 +394,7 @@ def _session_server(config: pytest.Config) -> Server:
     if _SERVER not in config.stash:
         from crdkit.testing.server import Server
 
-        plugin_isolation.protect(config)  # Mounts are possible only until the server's thread starts.
+        isolation.protect(config)  # Mounts are possible only until the server's thread starts.
         with ExitStack() as cleanup:
             server = cleanup.enter_context(Server(**config.stash[_OPTIONS]))
             if failure := _install(server, config.getini("crdkit_crds")):
@@ -408,7 +408,7 @@ def _session_server(config: pytest.Config) -> Server:
 def _install(server: Server, paths: list[Path]) -> str:
     """Apply the manifests that every test starts with. Return a message if that fails."""
     from crdkit.testing.errors import NotReady, Rejected
-    from crdkit.testing.plugin_output import printable
+    from crdkit.testing.plugin.output import printable
 
     if paths:
         try:

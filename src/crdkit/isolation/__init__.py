@@ -1,0 +1,1 @@
+"""Keeps tests from the user's own clusters."""
