@@ -36,7 +36,13 @@ if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
 collect_ignore = (
     []
     if os.name == "posix"
-    else ["testing/envtest", "simulation/supervision", "cli/commands/test_envtest.py", "cli/commands/test_run.py"]
+    else [
+        "isolation",
+        "testing/envtest",
+        "simulation/supervision",
+        "cli/commands/test_envtest.py",
+        "cli/commands/test_run.py",
+    ]
 )
 
 settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow])

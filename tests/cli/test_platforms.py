@@ -44,7 +44,7 @@ def run(code: str, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 def test_only_the_modules_for_one_system_need_it_when_they_are_imported() -> None:
-    exceptions = [f"crdkit.simulation.supervision.{name}" for name in ("linux", "linked_home", "reaper", "windows")]
+    exceptions = [f"crdkit.simulation.supervision.{name}" for name in ("linux", "reaper", "windows")]
     result = run(WITHOUT_UNIX + IMPORT_ALL, *exceptions)
     assert (result.returncode, result.stderr) == (0, "")
     assert "import of fcntl halted" in run(WITHOUT_UNIX + IMPORT_ALL, *exceptions[1:]).stderr
@@ -85,7 +85,7 @@ def test_children_of_a_program_in_a_pod_are_killed_on_macos() -> None:
         sys.executable,
         "-c",
         code,
-        json.dumps([lifeline, "", None, None]),
+        json.dumps([lifeline, "", None, None, False]),
         "sh",
         "-c",
         "sleep 600 > /dev/null & echo $!",

@@ -110,7 +110,7 @@ def test_stand_in_reports_unused_flags_and_the_console(tmp_path: Path) -> None:
     with ExitStack() as cleanup:
         plane = ControlPlane(tmp_path, cleanup)
         plane.assets = tmp_path / "with-console"
-        Assets("1.34.3", ["--ui"]).write(plane.assets, plane.log)
+        Assets("1.34.3", ["--ui"]).write(plane.assets)
         plane.start_etcd()
         plane.start_apiserver(*flags)
         wait_until(lambda: "Console: http://127.0.0.1:" in plane.messages())

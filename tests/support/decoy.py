@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from enum import StrEnum
 from pathlib import Path
 
-from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
+from crdkit.isolation.plan import SERVICE_ACCOUNT
 
 USER = 1000
 
@@ -82,6 +82,8 @@ class Machine:
         passwd = "".join(f"user{uid}:x:{uid}:{uid}::{self.home}:/bin/sh\n" for uid in (0, USER))
         (directory / "passwd").write_text(passwd)
         self.setup = [f"mount --bind {directory}/passwd /etc/passwd"]
+        if Path("/etc/ssh").is_dir():  # Some of its files would keep crdkit from using a user namespace.
+            self.setup.append("mount -t tmpfs none /etc/ssh")
         self.variables = {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(self.home)}
 
     def add_variables(self) -> None:
@@ -121,6 +123,7 @@ class Machine:
             cwd=self.project,
             env=self.variables | variables,
             stdin=subprocess.DEVNULL,
+            start_new_session=True,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,

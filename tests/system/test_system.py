@@ -38,7 +38,7 @@ def test_only_a_few_modules_check_the_platform():
         "simulation/supervision/pinning.py",
         # These are part of a helper process, which has only the standard library.
         "simulation/supervision/reaper.py",
-        "simulation/supervision/user_clusters.py",
+        "isolation/cover.py",
     }
 
 

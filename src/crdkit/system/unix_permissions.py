@@ -5,14 +5,21 @@ import os
 import pwd
 import stat
 from pathlib import Path
+from typing import Final
+
+_UNMAPPED: Final = 65534
+"""The owner that Linux shows for a user who has no ID in this user namespace."""
 
 
 def is_shared(directory: Path) -> bool:
     """Return whether another user could write in a directory, or put another one in its place."""
     try:
         real = Path(os.path.realpath(directory))
+        above_home = Path(os.path.realpath(os.path.expanduser("~"))).parents  # noqa: PTH111 (it never fails)
         for parent in {*directory.absolute().parents, *real.parents}:
-            if _others_can_write(parent, tolerates_sticky=True):
+            # In a user namespace, root cannot be told from others. Whoever owns these can replace any file of the user.
+            owners = (0, _UNMAPPED) if parent in above_home else (0,)
+            if _others_can_write(parent, owners, tolerates_sticky=True):
                 return True
         paths = [directory, real]
         if directory.stat().st_mode & (stat.S_IXGRP | stat.S_IXOTH):
@@ -22,10 +29,10 @@ def is_shared(directory: Path) -> bool:
         return True
 
 
-def _others_can_write(path: Path, *, tolerates_sticky: bool = False) -> bool:
-    """Return whether a user other than root can change a file. With the sticky bit, as on /tmp, they can only add."""
+def _others_can_write(path: Path, owners: tuple[int, ...] = (0,), *, tolerates_sticky: bool = False) -> bool:
+    """Return whether a user apart from ``owners`` can change a file. With the sticky bit, they can only add."""
     status = path.lstat()
-    if status.st_uid not in (0, os.geteuid()):
+    if status.st_uid not in (*owners, os.geteuid()):
         return True
     if stat.S_ISLNK(status.st_mode) or (tolerates_sticky and status.st_mode & stat.S_ISVTX):
         return False

@@ -10,6 +10,7 @@ import importlib
 from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
+    from crdkit.isolation.guard import WrongCluster
     from crdkit.options.declarations import ServerOptions
     from crdkit.testing.backend import Response
     from crdkit.testing.client import Match
@@ -22,7 +23,6 @@ if TYPE_CHECKING:
         SimulationWarning,
         UnusedFaultWarning,
         WaitTimeout,
-        WrongCluster,
     )
     from crdkit.testing.faults import Fault, Faults
     from crdkit.testing.recording import RecordedRequest
@@ -81,7 +81,7 @@ _MODULES: Final = {
     "WaitTimeout": "crdkit.testing.errors",
     "WebhookEndpoint": "crdkit.testing.webhooks",
     "Webhooks": "crdkit.testing.webhooks",
-    "WrongCluster": "crdkit.testing.errors",
+    "WrongCluster": "crdkit.isolation.guard",
 }
 
 

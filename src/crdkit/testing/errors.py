@@ -58,7 +58,3 @@ class SimulationWarning(UserWarning):
 
 class UnusedFaultWarning(UserWarning):
     """A test has injected a fault that no request met, so it has not tested what it meant to."""
-
-
-class WrongCluster(RuntimeError):
-    """Raised when a test tries to connect to a real cluster. It is not an `OSError`, which clients would retry."""

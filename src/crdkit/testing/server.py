@@ -21,20 +21,19 @@ from crdkit.apiserver.directories import CERTIFICATES
 from crdkit.apiserver.http import certificates
 from crdkit.apiserver.http.tls import SERVICE_ADDRESS, GeneratedCertificate
 from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
-from crdkit.apiserver.run import Address
 from crdkit.apiserver.settings import LOOPBACK, Settings
+from crdkit.isolation import discovery, protection
+from crdkit.isolation.clients import Target
 from crdkit.options.declarations import OPTIONS, Options, ServerOptions
 from crdkit.options.syntax import Syntax
 from crdkit.options.values import check_keywords, complete, emulated_release
 from crdkit.simulation.programs.options import resolve_programs
 from crdkit.system import own_files
-from crdkit.testing import discovery_caches, protection
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import DEFAULT_TIMEOUT
 from crdkit.testing.errors import Rejected
 from crdkit.testing.faults import Faults
 from crdkit.testing.recording import RecordingClient
-from crdkit.testing.redirect import redirect_clients
 from crdkit.testing.webhooks import Webhooks
 
 if TYPE_CHECKING:
@@ -154,7 +153,7 @@ class Server(RecordingClient):
         )
         self._saved_kubeconfig = backend.address.kubeconfig.read_bytes()
         self._forget_apis()  # An earlier server may have had this port.
-        self._cleanup.callback(discovery_caches.remove_discovery_file, self.url)
+        self._cleanup.callback(discovery.remove_discovery_file, self.url)
         self.certificate_authority = certificate.ca_file
         self.faults = Faults(backend, self._matcher)
         self.webhooks = Webhooks(self, self._resolve, backend.webhook_routes, directory / CERTIFICATES)
@@ -221,7 +220,7 @@ class Server(RecordingClient):
         self._forget_apis()
 
     def _forget_apis(self) -> None:
-        discovery_caches.forget(self.url)
+        discovery.forget(self.url)
         protection.refresh()
 
     def kubeconfig_for(self, service_account: str, *, namespace: str = "default") -> str:
@@ -258,7 +257,7 @@ class Server(RecordingClient):
         """
         path = Path(kubeconfig or self.kubeconfig)
         token = yaml.read(path.read_bytes()).value["users"][0]["user"]["token"] if kubeconfig else self.token
-        return redirect_clients(Address(self.url, token, path), self.certificate_authority)
+        return protection.redirect_clients(Target(self.url, token, str(path), self.certificate_authority))
 
 
 # help(Server) would otherwise show only "**options".

@@ -161,9 +161,9 @@ def test_an_unused_server_can_be_allowed() -> None:
 
 
 @pytest.mark.slow
-def test_the_test_cache_of_go_is_off_and_other_flags_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("GOFLAGS", "-mod=vendor")
-    assert envtest("--allow-unused", "--", "sh", "-c", 'test "$GOFLAGS" = "-count=1 -mod=vendor"').exit_code == 0
+def test_the_settings_of_go_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("GODEBUG", "http2client=0")
+    assert envtest("--allow-unused", "--", "sh", "-c", 'test "${GODEBUG%=*}" = http2client=0,crdkit').exit_code == 0
 
 
 @pytest.mark.slow
@@ -181,7 +181,7 @@ def test_a_signal_stops_the_command_and_its_servers() -> None:
 @pytest.mark.slow
 def test_killing_the_whole_process_group_leaves_no_traces(tmp_path: Path) -> None:
     (temporary := tmp_path / "tmp").mkdir()
-    command = [*ENVTEST, "--", "sh", "-c", 'echo hunter2 > "$KUBEBUILDER_ASSETS/1.trace"; exec sleep 60']
+    command = [*ENVTEST, "--", "sh", "-c", 'echo hunter2 > "${CRDKIT_ENVTEST_LOG%/*}/1.trace"; exec sleep 60']
     with subprocess.Popen(command, env=os.environ | {"TMPDIR": str(temporary)}, start_new_session=True) as process:
         try:
             (part,) = wait_until(lambda: list(temporary.glob("*/1.trace")))

@@ -9,9 +9,10 @@ from pathlib import Path
 import psutil
 import pytest
 
+from crdkit.isolation.plan import SERVICE_ACCOUNT
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.isolation import isolated
-from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
+from crdkit.simulation.supervision.specs import Mount
 from tests.support.programs import require_user_namespaces
 from tests.support.simulation.daemons import DAEMON, daemon_pid
 

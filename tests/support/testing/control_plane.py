@@ -1,5 +1,6 @@
 """Start the stand-ins with the files and flags that envtest and fabric8 use."""
 
+import os
 import socket
 import ssl
 import subprocess
@@ -15,6 +16,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from crdkit.testing.envtest.assets import Assets
+from crdkit.testing.envtest.stand_in import LOG_VARIABLE
 from scripts.support.etcd import free_ports
 from scripts.support.waiting import TIMEOUT, wait_until
 
@@ -42,7 +44,7 @@ class ControlPlane:
         self.etcd_port, self.port = free_ports(2)
         self.etcd_url, self.url = f"http://127.0.0.1:{self.etcd_port}", f"https://127.0.0.1:{self.port}"
         self.log.touch()
-        Assets(version, ["--no-controllers"]).write(self.assets, self.log)
+        Assets(version, ["--no-controllers"]).write(self.assets)
         self.certs.mkdir()
         loopback = x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))])
         write_self_signed(self.certs / "apiserver", "CN=localhost", loopback)
@@ -54,7 +56,8 @@ class ControlPlane:
 
     def spawn(self, program: str, *arguments: object) -> subprocess.Popen[bytes]:
         command = [self.assets / program, *map(str, arguments)]
-        process = self._cleanup.enter_context(subprocess.Popen(command, process_group=0))
+        variables = {LOG_VARIABLE: str(self.log)} | os.environ  # crdkit envtest has a log of its own.
+        process = self._cleanup.enter_context(subprocess.Popen(command, env=variables, process_group=0))
         self._cleanup.callback(process.kill)
         return process
 

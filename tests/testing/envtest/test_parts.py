@@ -24,6 +24,7 @@ from contextlib import ExitStack
 from tests.support.testing.control_plane import ControlPlane
 
 assets = pathlib.Path(os.environ["KUBEBUILDER_ASSETS"])
+traces = pathlib.Path(os.environ["CRDKIT_ENVTEST_LOG"]).parent
 for name in ("stopped", "killed"):
     directory = pathlib.Path(sys.argv[1], name)
     directory.mkdir()
@@ -36,7 +37,7 @@ for name in ("stopped", "killed"):
         plane.admin.post("/api/v1/namespaces/default/configmaps", json={"metadata": {"name": "a"}, "data": values})
         plane.admin.post("/api/v1/namespaces/default/secrets", json={"metadata": {"name": "a"}, "stringData": values})
         plane.admin.get("/api/v1/pods", headers={"Impersonate-User": "system:serviceaccount:a:b"})
-        while not any('"deniedVerb"' in part.read_text() for part in assets.glob(f"*-{server.pid}.trace")):
+        while not any('"deniedVerb"' in part.read_text() for part in traces.glob(f"*-{server.pid}.trace")):
             time.sleep(0.05)
         if name == "stopped":
             server.terminate()

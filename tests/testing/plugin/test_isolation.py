@@ -17,7 +17,7 @@ for package in ("kr8s", "kubernetes"):
 
 PYTEST = "pytest -q -p no:cacheprovider -p no:asyncio"
 FROM_IMPORT = """
-import os, socket, subprocess, urllib.parse
+import contextlib, os, subprocess
 import pytest
 from kubernetes import client, config
 from crdkit.testing import WrongCluster
@@ -40,10 +40,15 @@ def test_child(apiserver, names):
     apiserver.get("ConfigMap", "a")
 
 @pytest.mark.skipif("PYTEST_XDIST_WORKER" in os.environ, reason="the workers share the file, with the dead end")
-@pytest.mark.parametrize("damage", ["kubectl config unset users", "rm $KUBECONFIG", ": > ~/.kube/config", ":"])
+@pytest.mark.parametrize("damage", ["kubectl config unset users", "rm $KUBECONFIG", "echo > ~/.kube/config || :", ":"])
 def test_by_name(apiserver, damage):
-    config.load_kube_config("~/.kube/config")
-    client.CoreV1Api().list_node()
+    subprocess.run("kubectl --kubeconfig ~/.kube/config get nodes", shell=True, check=True)
+    path = os.path.expanduser("~/.kube/config")
+    subprocess.run(["kubectl", "--kubeconfig", path, "get", "nodes"], check=True)
+    subprocess.run(f"kubectl --kubeconfig={path} get nodes", shell=True, check=True)
+    config.load_kube_config(path)
+    with contextlib.nullcontext() if os.environ["RIGHTS"] != "no-mounts" else pytest.raises(WrongCluster):
+        client.CoreV1Api().list_node()
     subprocess.run(damage, shell=True, check=True)
 
 def test_without_the_fixture():
@@ -68,8 +73,24 @@ atexit.register(visit)
 def test_it():
     visit()
 """
+HOMES = """
+import os, pathlib, subprocess, pytest
+
+@pytest.mark.parametrize("number", range(4))
+def test_it(apiserver, number, tmp_path):
+    with (pathlib.Path.home() / "own").open("a") as file:
+        file.write("a")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("HOME", str(tmp_path))
+        assert os.system("git config --global user.name Test && test -f ~/.gitconfig") == 0
+    os.system("git config user.name >> ~/children")
+    subprocess.run("git config user.name >> ~/children", shell=True, env=dict(os.environ), check=True)
+
+def test_fails():
+    assert False
+"""
 FORKS = """
-import multiprocessing, pytest
+import multiprocessing, subprocess, pytest
 from kubernetes import client, config
 from crdkit.testing import WrongCluster
 
@@ -85,7 +106,8 @@ def test_the_child_is_protected():
     assert child.exitcode == 0
 
 def test_and_so_is_its_parent(apiserver):
-    config.load_kube_config("~/.kube/config")
+    assert "crdkit" in subprocess.check_output("cat ~/.kube/config", shell=True, text=True)
+    config.load_kube_config()
     client.CoreV1Api().list_node()
 """
 IDENTITIES = """
@@ -116,7 +138,8 @@ def test_the_variable_chooses_an_account(apiserver, monkeypatch):
     assert user() == ACCOUNT
 
 def test_nothing_is_loaded(apiserver):
-    assert client.Configuration.get_default_copy().host != apiserver.url
+    with pytest.raises(RuntimeError, match="no configuration: call load_kube_config"):
+        user()
 
 class TestWiderFixture:
     @pytest.fixture(scope="class", autouse=True)
@@ -161,14 +184,15 @@ def test_a_module_that_loads_on_import(apiserver, number):
     import loads_on_import
     assert user() == "admin"
 """
-LATE_FIXTURES = """
+SEVERAL_FIXTURES = """
 import os, subprocess
 from unittest import mock
 import pytest
 from kubernetes import client, config
+from crdkit.testing import WrongCluster
 
 FROM_IMPORT = dict(os.environ)
-NARROW_WAY, WIDE_WAY, WIDE_USER = os.environ["CHOICES"].split()
+NARROW_WAY, WIDE_WAY = os.environ["CHOICES"].split()
 
 def choose(server, way, name):
     server.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}})
@@ -181,17 +205,17 @@ def user():
     assert child.strip() == os.environ["KUBECONFIG"]
     return client.AuthenticationV1Api().create_self_subject_review({}).status.user_info.username.rpartition(":")[2]
 
-@pytest.fixture(scope="class")
-def narrow(apiserver_session):
-    with choose(apiserver_session, NARROW_WAY, "a"):
-        config.load_kube_config()
-        yield
+def chooser(scope, way, name):
+    @pytest.fixture(scope=scope)
+    def fixture(apiserver_session):
+        with choose(apiserver_session, way, name):
+            config.load_kube_config()
+            yield
+            assert user() == name
+    return fixture
 
-@pytest.fixture(scope="module")
-def wide(apiserver_session):
-    with choose(apiserver_session, WIDE_WAY, WIDE_USER):
-        config.load_kube_config()
-        yield
+narrow, by_name = chooser("class", NARROW_WAY, "a"), chooser("class", NARROW_WAY, "by-name")
+same, wide = chooser("class", WIDE_WAY, "a"), chooser("module", WIDE_WAY, "b")
 
 @pytest.fixture(scope="session")
 def administrator(apiserver_session):
@@ -199,72 +223,62 @@ def administrator(apiserver_session):
     assert user() == "admin"
 
 @pytest.fixture(scope="class")
-def explicit(apiserver_session):
+def overriding(apiserver_session, wide):
+    assert user() == "b"
     with apiserver_session.redirect_clients():
         yield
 
-@pytest.fixture(scope="module")
-def other(apiserver_session):
-    with choose(apiserver_session, WIDE_WAY, "other"):
-        yield
-
-@pytest.mark.usefixtures("apiserver", "explicit")
-class TestAdministrator:
-    def test_first(self):
-        config.load_kube_config()
-        assert user() == "admin"
-
-    def test_beside_a_wider_choice(self, other):
-        config.load_kube_config()
-        assert user() == "admin"
-
-@pytest.mark.usefixtures("apiserver", "narrow")
+@pytest.mark.usefixtures("apiserver")
 class TestClass:
-    def test_first(self):
+    def test_first(self, narrow):
         assert user() == "a"
 
-    def test_beside_a_loaded_configuration(self, administrator):
+    def test_a_choice_lasts_as_long_as_its_fixture(self):
         assert user() == "a"
 
-    def test_beside_a_wider_choice(self, wide):
+    def test_beside_a_loaded_configuration(self, narrow, administrator):
         assert user() == "a"
 
-    def test_afterwards(self):
+    def test_beside_the_same_choice(self, narrow, same):
         assert user() == "a"
 
-def test_later(apiserver, wide):
-    assert user() == WIDE_USER
+    def test_two_requested_users(self, narrow, wide, apiserver):
+        with pytest.raises(WrongCluster, match="ambiguous.* narrow has chosen .*:a, wide has chosen .*:b. Request"):
+            user()
+        with choose(apiserver, "redirection", "own"):
+            assert user() == "own"
 
-@pytest.fixture(scope="session")
-def widest(apiserver_session):
-    with choose(apiserver_session, WIDE_WAY, "widest"):
-        config.load_kube_config()
-        yield
+    def test_one_requested_user(self, wide):
+        assert user() == "b"
+
+    def test_two_users_that_are_left(self):
+        assert "127.0.0.1:14" in subprocess.check_output("cat $KUBECONFIG", shell=True, text=True)
+        pytest.raises(WrongCluster, user)
 
 @pytest.mark.parametrize("number", [1, 2])
-def test_a_requested_fixture_wins_over_one_that_is_left(apiserver, widest, number):
-    assert user() == "widest"
-
-@pytest.fixture(scope="class")
-def by_name(apiserver_session):
-    with choose(apiserver_session, NARROW_WAY, "by-name"):
-        config.load_kube_config()
-        yield
+def test_a_fixture_overrides_one_that_it_requests(apiserver, overriding, number):
+    assert user() == "admin"
 
 class TestByName:
-    @pytest.mark.parametrize("number", [1, 2])
-    def test_it(self, apiserver, widest, request, number):
+    def test_first(self, apiserver, wide, request):
         request.getfixturevalue("by_name")
         assert user() == "by-name"
+
+    def test_nothing_shows_whether_it_is_requested_again(self, apiserver, wide, request):
+        request.getfixturevalue("by_name")
+        pytest.raises(WrongCluster, user)
 
 def test_a_fixture_at_run_time_keeps_the_choice_of_the_test(apiserver, wide, request):
     with choose(apiserver, NARROW_WAY, "own"):
         config.load_kube_config()
         request.getfixturevalue("tmp_path_factory")
         assert user() == "own"
+
+def test_the_report_has_the_reason(apiserver, wide, narrow):
+    subprocess.run("grep -v :14/ $KUBECONFIG", shell=True, check=True)
 """
 ENDING_USER = """
-import pytest
+import os, pytest
 
 @pytest.fixture(scope="module")
 def account(apiserver_session):
@@ -272,7 +286,7 @@ def account(apiserver_session):
         yield
 
 def test_first(account): pass
-def test_without_the_server(tmp_path): pass
+def test_without_the_server(tmp_path): assert os.environ["KUBECONFIG"].endswith(".default.default")
 def test_last(account): pass
 """
 CACHES = """
@@ -341,10 +355,44 @@ def test_nothing_from_import_time_leads_to_the_real_cluster(options: str, rights
     machine = Machine(tmp_path, decoy, rights)
     machine.add_variables()
     (machine.project / "test_it.py").write_text(FROM_IMPORT)
-    process = machine.run(f"{PYTEST} {options}")
+    process = machine.run(f"{PYTEST} {options}", RIGHTS=rights)
+    assert (process.returncode, decoy.visits) == (0, []), process.stdout
+
+
+def test_a_connection_from_before_the_protection_is_closed(decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, Rights.USER)
+    (machine.project / "early.py").write_text(FROM_IMPORT.partition("COPIED")[0])
+    test = "from early import *\ndef test_it(apiserver): pytest.raises(WrongCluster, API.list_node)"
+    (machine.project / "test_it.py").write_text(test)
+    process = machine.run(f"{PYTEST} -p early", PYTHONPATH=".")
     assert process.returncode == 0, process.stdout
-    # Without settings, nothing shows before the import that the project uses crdkit.
-    assert [visit.split()[1] for visit in decoy.visits] == ([] if options else [b"/api/v1/namespaces"])
+    assert [visit.split()[1] for visit in decoy.visits] == [b"/api/v1/namespaces"]
+
+
+@pytest.mark.parametrize("rights", [Rights.USER, Rights.NO_MOUNTS])
+@pytest.mark.parametrize("options", ["", "-n 2"])
+def test_pytest_keeps_its_home_and_all_children_share_one(options: str, rights: Rights, decoy: Decoy, tmp_path: Path):
+    machine = Machine(tmp_path, decoy, rights)
+    (machine.home / ".gitconfig").write_text("[user]\nname = Ann\n")
+    (machine.project / "test_it.py").write_text(HOMES)
+    output = machine.run(f"{PYTEST} {options}").stdout
+    is_separate = rights is Rights.NO_MOUNTS
+    of_children = machine.home / ".local/state/crdkit/separate-homes/0" if is_separate else machine.home
+    assert "1 failed, 4 passed" in output, output
+    assert output.count(f"programs ran with HOME={of_children}. ") == is_separate
+    assert (machine.home / "own").read_text() == "a" * 4
+    assert (of_children / "children").read_text() == "Ann\n" * 8
+    assert (machine.home / ".gitconfig").read_text() == "[user]\nname = Ann\n"
+
+
+def test_an_ordinary_user_has_the_cache_under_the_mount(decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, Rights.USER)
+    (machine.home / ".cache").mkdir(0o700)
+    test = "from crdkit.system import SYSTEM\nimport pathlib\n"
+    test += "def test_it(apiserver): assert not SYSTEM.is_shared_directory(pathlib.Path.home() / '.cache')"
+    (machine.project / "test_it.py").write_text(test)
+    process = machine.run(PYTEST)
+    assert process.returncode == 0, process.stdout
 
 
 @pytest.mark.parametrize(
@@ -394,7 +442,7 @@ def test_other_kubeconfigs_are_hidden_without_a_default_one(name: str, rights: R
     if name.startswith("linked"):
         (machine.home / ".kube/linked").symlink_to(machine.project)
     decoy.write_kubeconfig(machine.home / ".kube" / name)
-    test = f"import os\ndef test_it(apiserver): assert not os.path.exists(os.path.expanduser('~/.kube/{name}'))"
+    test = f"import os\ndef test_it(apiserver): assert os.system('grep {decoy.url} ~/.kube/{name}')"
     (machine.project / "test_it.py").write_text(test)
     process = machine.run(PYTEST)
     assert process.returncode == 0, process.stdout
@@ -417,11 +465,13 @@ def test_each_test_has_the_identity_that_it_chose(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("options", [[], ["--crdkit-autostart"]])
-@pytest.mark.parametrize("choices", ["redirection variable a", "variable redirection b", "redirection redirection b"])
-def test_the_narrowest_fixture_decides_in_any_order(choices: str, options: list[str], tmp_path: Path) -> None:
-    (tmp_path / "test_it.py").write_text(LATE_FIXTURES)
-    process = run_pytest(tmp_path, *options, CHOICES=choices)
-    assert process.returncode == 0, process.stdout
+@pytest.mark.parametrize("choices", ["redirection variable", "variable redirection", "redirection redirection"])
+def test_a_user_is_chosen_or_clients_fail(choices: str, options: list[str], tmp_path: Path) -> None:
+    (tmp_path / "test_it.py").write_text(SEVERAL_FIXTURES)
+    output = run_pytest(tmp_path, *options, CHOICES=choices).stdout
+    assert "1 failed, 12 passed in" in output, output
+    assert "FAILED test_it.py::test_the_report_has_the_reason" in output
+    assert output.count("crdkit: the user of this test is ambiguous") == 1
 
 
 def test_with_autostart_a_user_ends_with_its_fixture(tmp_path: Path) -> None:

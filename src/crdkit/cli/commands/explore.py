@@ -133,6 +133,10 @@ def explore(
     _print(report, output, fail_on)
     if report.exploration.is_interrupted:
         sys.exit(_INTERRUPTED)
+    if values["command"] and (report.reference.is_broken or report.common().fails_at(fail_on.severity)):
+        from crdkit.simulation.supervision.command import print_home_note
+
+        print_home_note()
     _exit_if_incomplete(report, trace_line)
     reporting.exit_for(report.common(), fail_on, "no history could be tried")
 

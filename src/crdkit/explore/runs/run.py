@@ -15,8 +15,8 @@ from crdkit.explore.runs.operator import Operator
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
 from crdkit.explore.transcripts.transcript import Recording
+from crdkit.isolation.cover import python_site_variables
 from crdkit.simulation.supervision.command import Command
-from crdkit.simulation.supervision.user_clusters import python_site_variables
 from crdkit.testing.harness import backend_of
 
 _STEP_SECONDS: Final = 60.0

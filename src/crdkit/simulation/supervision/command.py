@@ -12,8 +12,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Self
 
+from crdkit.isolation.cover import cover
+from crdkit.isolation.survey import survey
 from crdkit.simulation.supervision.isolation import helper_command
-from crdkit.simulation.supervision.user_clusters import Cover
 
 
 class Command:
@@ -24,7 +25,8 @@ class Command:
     standard output and error. A command that ``is_detached`` has no terminal, no input and no other file of crdkit.
 
     With ``kubeconfig``, the user's own clusters are hidden, and clients find the server in that file. If it is the
-    empty string, they find none. On Linux, the program can be in the network of the process ``network_of``.
+    empty string, they find none. A failed command without ``output`` prints a note if that took a separate ``HOME``. On
+    Linux, the program can be in the network of the process ``network_of``.
     """
 
     def __init__(
@@ -41,7 +43,8 @@ class Command:
         reader, writer = os.pipe()
         self._lifeline = os.fdopen(writer, "wb", buffering=0)
         os.set_inheritable(reader, True)
-        reaper = helper_command("reaper", json.dumps([reader, str(temporary or ""), kubeconfig, network_of]))
+        settings = [reader, str(temporary or ""), kubeconfig, network_of, output is None]
+        reaper = helper_command("reaper", json.dumps(settings))
         files: dict[str, Any] = {"close_fds": False}  # make passes its job server in inherited files
         if is_detached:
             files = {"pass_fds": [reader], "stdin": subprocess.DEVNULL, "start_new_session": True}
@@ -100,6 +103,12 @@ def guarded_directory(prefix: str) -> Iterator[Path]:
         yield path
 
 
+def print_home_note() -> None:
+    """Print the note that a failed `Command` prints, for a caller that has captured the output of its commands."""
+    with Command(["/bin/sh", "-c", "exit 1"], os.environ, kubeconfig="") as command:
+        command.wait()
+
+
 async def run_in_foreground(
     arguments: Sequence[str], environment: Mapping[str, str], *, temporary: Path | None, kubeconfig: str
 ) -> int:
@@ -110,8 +119,8 @@ async def run_in_foreground(
     if sys.platform == "win32":
         from crdkit.simulation.supervision import windows  # noqa: PLC0415 (Windows only)
 
-        with Cover() as cover, cover.leading_to(kubeconfig):
-            return await windows.run(list(map(cover.for_argument, arguments)), cover.for_child(environment))
+        with cover(survey(), has_server=True) as covered, covered.point_at(kubeconfig):
+            return await windows.run(list(map(covered.for_argument, arguments)), covered.for_child(environment))
     with Command(arguments, environment, temporary=temporary, kubeconfig=kubeconfig) as command:
         for number in forwarded_signals():
             asyncio.get_running_loop().add_signal_handler(number, command.forward, number)

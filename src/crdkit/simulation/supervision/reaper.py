@@ -2,7 +2,7 @@
 
 crdkit holds the other end of a pipe. Each byte on it is a signal for the program, 0 asks to stop everything, and
 the end of the pipe means that crdkit has died. On Linux, the reaper adopts orphans, so daemons cannot escape it.
-It also hides the user's clusters, because it outlives the program and can restore the home directory in any case.
+It also hides the user's clusters, because it has no threads and so can enter a namespace.
 """
 
 import contextlib
@@ -17,7 +17,8 @@ import time
 from pathlib import Path
 from typing import Final
 
-from crdkit.simulation.supervision.user_clusters import Cover
+from crdkit.isolation.cover import cover
+from crdkit.isolation.survey import survey
 
 assert sys.platform != "win32"
 
@@ -28,10 +29,10 @@ _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 def main(settings: str, *arguments: str) -> int:
     """Run the program until it exits or crdkit asks to stop it, and return its exit status.
 
-    ``settings`` is a JSON array: the descriptor of the pipe, and three arguments of `Command`. Without a program, the
-    reaper only waits to delete the temporary directory if crdkit dies.
+    ``settings`` is a JSON array: the descriptor of the pipe, three arguments of `Command`, and whether the user sees
+    the output. Without a program, the reaper only waits to delete the temporary directory if crdkit dies.
     """
-    lifeline, temporary, kubeconfig, network_of = json.loads(settings)
+    lifeline, temporary, kubeconfig, network_of, is_watched = json.loads(settings)
     os.set_inheritable(lifeline, False)
     wakeups, writer = os.pipe()
     os.set_blocking(writer, False)
@@ -43,19 +44,23 @@ def main(settings: str, *arguments: str) -> int:
         if not os.read(lifeline, 1):
             _remove(temporary)
         return 0
-    with contextlib.ExitStack() as stack:
-        try:
+    environment, note = None, ""
+    try:
+        with contextlib.ExitStack() as stack:
             if network_of:  # This comes first, because it is impossible from another user namespace.
                 _join(network_of)
             if kubeconfig is not None:
-                cover = stack.enter_context(Cover(needs_kube_directory=bool(kubeconfig)))
-                arguments = tuple(map(cover.for_argument, arguments))
+                covered = stack.enter_context(cover(survey(), has_server=bool(kubeconfig)))
+                arguments = tuple(map(covered.for_argument, arguments))
                 if kubeconfig:
-                    stack.enter_context(cover.leading_to(kubeconfig))
-        except OSError as error:
-            sys.stderr.write(f"crdkit: cannot keep {arguments[0]} from your own clusters: {error}\n")
-            return 2
-        status, has_crdkit_died = _supervise(list(arguments), lifeline, wakeups)
+                    stack.enter_context(covered.point_at(kubeconfig))
+                environment, note = covered.for_child(os.environ), covered.note
+            status, has_crdkit_died = _supervise(list(arguments), environment, lifeline, wakeups)
+    except OSError as error:
+        sys.stderr.write(f"crdkit: cannot keep {arguments[0]} from your own clusters: {error}\n")
+        return 2
+    if status and note and is_watched:
+        sys.stderr.write(f"{note}\n")
     if temporary and has_crdkit_died:
         _remove(temporary)
     return status
@@ -68,7 +73,9 @@ def _join(pid: int) -> None:
         namespaces.join(pid)
 
 
-def _supervise(arguments: list[str], lifeline: int, wakeups: int) -> tuple[int, bool]:
+def _supervise(
+    arguments: list[str], environment: dict[str, str] | None, lifeline: int, wakeups: int
+) -> tuple[int, bool]:
     """Run the program, and stop its descendants. Return its exit status, and whether crdkit has died."""
     _prctl(_PR_SET_CHILD_SUBREAPER, 1)
     # Without adoption, a process group holds the descendants. A program on a terminal must stay in crdkit's group.
@@ -76,6 +83,7 @@ def _supervise(arguments: list[str], lifeline: int, wakeups: int) -> tuple[int, 
     try:
         program = subprocess.Popen(  # noqa: S603
             arguments,
+            env=environment,
             close_fds=False,
             process_group=0 if has_group else None,
             preexec_fn=lambda: _prctl(_PR_SET_PDEATHSIG, signal.SIGKILL),  # noqa: PLW1509 (there are no threads)

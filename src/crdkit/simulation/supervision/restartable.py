@@ -14,14 +14,15 @@ from typing import Any, Final, override
 
 import psutil
 
+from crdkit.isolation.cover import python_site_variables
+from crdkit.isolation.plan import SERVICE_ACCOUNT
 from crdkit.isolation.python_site.sitecustomize import write_service_account
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.network import LOOPBACK, assign_addresses
 from crdkit.simulation.supervision.runtime import Runtime
-from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
+from crdkit.simulation.supervision.specs import Mount
 from crdkit.simulation.supervision.usage import Usage, measure
-from crdkit.simulation.supervision.user_clusters import python_site_variables
 
 _MAX_OUTPUT_BYTES: Final = 1024 * 1024
 

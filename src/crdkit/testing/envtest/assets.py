@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.testing.envtest.stand_in import LOG_VARIABLE, PARENT_VARIABLE
+from crdkit.testing.envtest.stand_in import PARENT_VARIABLE
 
 _VERSIONS: Final = "k8s"
 """The subdirectory in which a suite looks for its version. It is read-only, so that no real server is downloaded."""
@@ -31,15 +31,14 @@ class Assets:
     server_options: Sequence[str] = ()
     """Options of ``crdkit serve``, with absolute paths."""
 
-    def write(self, directory: Path, log: Path | None = None) -> None:
+    def write(self, directory: Path) -> None:
         """Write the scripts that stand in for ``kube-apiserver``, ``etcd`` and ``kubectl`` to ``directory``.
 
-        For Java tests that use fabric8, the subdirectory ``k8s/VERSION-OS-ARCH`` gets links to the scripts. When the
-        scripts run, they append messages for the user to the file ``log``.
+        For Java tests that use fabric8, the subdirectory ``k8s/VERSION-OS-ARCH`` gets links to the scripts.
         """
         versioned = directory / _VERSIONS / self._versioned_name()
         versioned.mkdir(parents=True)
-        for name, script in self._scripts(log).items():
+        for name, script in self._scripts().items():
             (directory / name).write_bytes(os.fsencode(script))
             (directory / name).chmod(0o755)
             (versioned / name).symlink_to(f"../../{name}")
@@ -55,11 +54,10 @@ class Assets:
     def install(self, cache: Path) -> Path:
         """Return a permanent directory for ``KUBEBUILDER_ASSETS``, creating it in ``cache`` on first use.
 
-        Its name depends on the options and on crdkit's version, so changing either invalidates Go's cached test
-        results. Files that are missing or damaged, for example by a cache cleaner, are written again, and
-        downloaded servers are removed.
+        Its name depends only on the options and on crdkit's version, since Go's test cache records it. Files that are
+        missing or damaged, for example by a cache cleaner, are written again, and downloaded servers are removed.
         """
-        identity = repr((self._scripts(None), self._versioned_name(), metadata.version("crdkit")))
+        identity = repr((self._scripts(), self._versioned_name(), metadata.version("crdkit")))
         directory = cache / hashlib.sha256(identity.encode()).hexdigest()[:16]
         if not self._is_intact(directory):
             versioned = Path(_VERSIONS, self._versioned_name())
@@ -70,7 +68,7 @@ class Assets:
             with tempfile.TemporaryDirectory(dir=cache) as temporary:
                 self.write(Path(temporary))
                 # Each file appears atomically, since other processes may be installing or running them.
-                for name in self._scripts(None):
+                for name in self._scripts():
                     for path in (Path(name), versioned / name):
                         Path(temporary, path).replace(directory / path)
         for download in self._downloads(directory):
@@ -81,7 +79,7 @@ class Assets:
     def _is_intact(self, directory: Path) -> bool:
         return all(
             path.is_file() and os.access(path, os.R_OK | os.X_OK) and path.read_bytes() == os.fsencode(script)
-            for name, script in self._scripts(None).items()
+            for name, script in self._scripts().items()
             for path in (directory / name, directory / _VERSIONS / self._versioned_name() / name)
         )
 
@@ -89,29 +87,28 @@ class Assets:
         version = ".".join([*re.findall(r"[0-9]+", self.version), "0"][:3])
         return f"{version}-{sys.platform}-{_GO_ARCHITECTURES.get(platform.machine(), platform.machine())}"
 
-    def _scripts(self, log: Path | None) -> dict[str, str]:
+    def _scripts(self) -> dict[str, str]:
         scripts = {
-            "kube-apiserver": _script(log, "crdkit.cli.kube_apiserver", self.version, *self.server_options, "--"),
-            "etcd": _script(log, "crdkit.testing.envtest.etcd"),
-            "kubectl": _script(log, "crdkit.testing.envtest.kubectl"),
+            "kube-apiserver": _script("crdkit.cli.kube_apiserver", self.version, *self.server_options, "--"),
+            "etcd": _script("crdkit.testing.envtest.etcd"),
+            "kubectl": _script("crdkit.testing.envtest.kubectl"),
         }
         if kubectl := shutil.which("kubectl"):
             scripts["kubectl"] = f'#!/bin/sh\nexec {shlex.quote(str(Path(kubectl).absolute()))} "$@"\n'
         return scripts
 
 
-def _script(log: Path | None, module: str, *arguments: str) -> str:
+def _script(module: str, *arguments: str) -> str:
     """Return a shell script for envtest that runs ``python -m <module> <arguments> "$@"``.
 
-    To save time, the script handles ``--help`` itself, since envtest calls that before every start. It tells the
-    module to append messages for the user to the file ``log``.
+    To save time, the script handles ``--help`` itself, since envtest calls that before every start.
     """
     return f"""#!/bin/sh
 case "$1" in -h | --help)
     echo "This program is a stand-in for tests. See: crdkit envtest --help"
     exit 0
 esac
-export {PARENT_VARIABLE}="$PPID" {LOG_VARIABLE}={shlex.quote(str(log or ""))}
+export {PARENT_VARIABLE}="$PPID"
 exec {shlex.join((sys.executable, "-P", "-m", module, *arguments))} "$@"
 """
 

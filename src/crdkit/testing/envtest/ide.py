@@ -1,12 +1,13 @@
 """The variables for tests that an IDE starts, which crdkit cannot wrap."""
 
-import fcntl
 import os
 import re
 from pathlib import Path
 
-from crdkit.simulation.supervision import user_clusters
-from crdkit.simulation.supervision.linked_home import HOMES, LinkedHome
+from crdkit.isolation import homes, tools
+from crdkit.isolation.cover import DEAD_END_KUBECONFIG, home_variables
+from crdkit.isolation.plan import ALLOW_VARIABLE, go_cache_variables, is_overriding, plan
+from crdkit.isolation.survey import survey
 from crdkit.system import own_files
 from crdkit.testing.envtest.assets import environment
 
@@ -16,27 +17,20 @@ def write_variables(assets: Path) -> None:
 
     Its variables make a suite start the stand-ins, and hide the user's own clusters as far as variables can.
     """
-    kubeconfig = user_clusters.write_kube_directory(assets / "kube")
-    variables = environment(assets) | dict.fromkeys(filter(user_clusters.is_overriding, os.environ), "")
-    variables |= {"KUBECONFIG": str(kubeconfig), **_home_variables(kubeconfig.parent)}
+    kubeconfig = assets / "kube/config"
+    own_files.write(kubeconfig, DEAD_END_KUBECONFIG, own_files.ANY)
+    machine = survey()
+    machine = machine._replace(environment={**machine.environment, ALLOW_VARIABLE: ""})  # The file outlasts this shell.
+    variables = environment(assets) | dict.fromkeys(filter(is_overriding, os.environ), "")
+    variables |= {"KUBECONFIG": str(kubeconfig), **go_cache_variables({}, assets.name)}
+    if plan(machine, can_mount=False, has_server=False).needs_home:
+        home = homes.SeparateHome(homes.parent_directory(machine) / "ide")
+        home.provide(DEAD_END_KUBECONFIG)
+        # An IDE may lack the variables of this shell, and their defaults are then below the other HOME.
+        variables |= {row.variable: os.environ[row.variable] for row in tools.ROWS if os.environ.get(row.variable)}
+        variables |= home_variables(machine, home.path)
     lines = [f"{name}={_quoted(value)}\n" for name, value in variables.items()]
     own_files.write(assets / "env", os.fsencode("".join(lines)), own_files.ANY)
-
-
-def _home_variables(kube: Path) -> dict[str, str]:
-    """Bring the IDE's home directory up to date, and return its variables. It stays for the IDE's later runs."""
-    home = Path(os.path.expanduser("~"))  # noqa: PTH111 (there may be none)
-    if not home.is_absolute() or not home.is_dir():
-        return {}
-    if home.parts[-len(HOMES.parts) - 1 : -1] == HOMES.parts:  # The variables are in effect already.
-        home = home.parents[len(HOMES.parts)]
-    path = home / HOMES / "ide" if os.access(home, os.W_OK) else kube.with_name("home")
-    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    with path.with_suffix(".lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        linked = LinkedHome(path, home, kube)
-        linked.synchronize()
-    return linked.variables
 
 
 def _quoted(value: str) -> str:

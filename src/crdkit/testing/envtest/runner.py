@@ -3,21 +3,22 @@
 import contextlib
 import fcntl
 import os
-import shutil
 import signal
-import subprocess
 import sys
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final, TextIO
 
+from crdkit.apiserver.directories import default_cache_directory
+from crdkit.isolation.cover import python_site_variables
+from crdkit.isolation.plan import go_cache_variables
 from crdkit.simulation.supervision.command import Command, forwarded_signals, guarded_directory
-from crdkit.simulation.supervision.user_clusters import python_site_variables
-from crdkit.testing.envtest import advice, parts
+from crdkit.system import SYSTEM
+from crdkit.testing.envtest import advice, go_cache, parts
 from crdkit.testing.envtest.assets import Assets, environment
 from crdkit.testing.envtest.project import find_project
-from crdkit.testing.envtest.stand_in import POLL_SECONDS, TRACE_SUFFIX
+from crdkit.testing.envtest.stand_in import LOG_VARIABLE, POLL_SECONDS, TRACE_SUFFIX
 
 STOP_TIMEOUT_SECONDS: Final = 20.0
 EXIT_UNUSED: Final = 1
@@ -43,19 +44,21 @@ def run(
     for the user. The traces of all servers are joined in ``trace_file``, or after a failure in the cache directory.
     The user's own clusters are hidden from the command.
     """
+    project = find_project(command, Path.cwd())
     # The servers' traces are written there with their Secrets, which are hidden only when they are joined.
     with guarded_directory("crdkit-envtest-") as directory, contextlib.ExitStack() as stack:
-        assets.write(directory, directory / "log")
+        programs = _install(assets, directory)
+        record = go_cache.record(command, project, programs, assets.server_options, allow_unused=allow_unused)
+        cache = go_cache.Results(None if trace_file else record)
         log = _RunLog(stack.enter_context((directory / "log").open("w+", encoding="utf-8", errors="replace")), report)
-        # Go's test cache misses the variables that TestMain reads, and would replay results from another server.
-        variables = os.environ | environment(directory) | {"GOFLAGS": f"-count=1 {_go_flags()}".strip()}
-        variables |= python_site_variables()
+        variables = os.environ | environment(programs) | {LOG_VARIABLE: str(directory / "log")}
+        variables |= go_cache_variables(os.environ, cache.key) | python_site_variables()
         child = stack.enter_context(Command(command, variables, temporary=directory, kubeconfig=""))
         for number in forwarded_signals():
             stack.callback(signal.signal, number, signal.signal(number, child.forward))
         log.relay_until(lambda: child.poll() is not None)
         log.finish()
-        downloaded = assets.downloaded_versions(directory)
+        downloaded = assets.downloaded_versions(programs)
         status = child.wait()
         # Joining large traces takes a while, and their private parts must not stay behind.
         for number in forwarded_signals():
@@ -63,22 +66,25 @@ def run(
         if log.server_started:
             for line in parts.conclude(sorted(directory.glob(f"*{TRACE_SUFFIX}")), trace_file, has_failed=status != 0):
                 report(line)
+        if (log.server_started or allow_unused) and not downloaded:
+            cache.keep()
     if downloaded:
         report(_DOWNLOADED.format(version=downloaded[0]))
         return status or EXIT_UNUSED
-    if log.server_started or allow_unused or status >= _FIRST_SHELL_STATUS:
+    if log.server_started or allow_unused or status >= _FIRST_SHELL_STATUS or (cache.is_known and not status):
         return status
-    project = find_project(command, Path.cwd())
     report(advice.after_failure(project, assets.version) if status else advice.after_success(project))
     return status or EXIT_UNUSED
 
 
-def _go_flags() -> str:
-    """Return the user's GOFLAGS. Setting the variable hides a value that ``go env -w`` has saved."""
-    if os.environ.get("GOFLAGS") or not (go := shutil.which("go")):
-        return os.environ.get("GOFLAGS", "")
-    variables = os.environ | {"GOTOOLCHAIN": "local"}
-    return subprocess.run([go, "env", "GOFLAGS"], env=variables, capture_output=True, text=True, check=False).stdout  # noqa: S603
+def _install(assets: Assets, temporary: Path) -> Path:
+    """Return a directory with the stand-ins. It is the same in each run, if the user has a cache directory."""
+    with contextlib.suppress(OSError):
+        (cache := default_cache_directory() / "envtest").mkdir(parents=True, exist_ok=True)
+        if os.access(cache, os.W_OK) and not SYSTEM.is_shared_directory(cache):
+            return assets.install(cache)
+    assets.write(temporary)
+    return temporary
 
 
 class _RunLog:

@@ -35,7 +35,7 @@ class StandIn:
     def __init__(self, program: str) -> None:
         self._program = program
         self._parent = int(os.environ[PARENT_VARIABLE])
-        self._log_path = os.environ[LOG_VARIABLE]
+        self._log_path = os.environ.get(LOG_VARIABLE, "")
         self._log: int | None = None
         if self._log_path:
             self._log = os.open(self._log_path, os.O_WRONLY | os.O_APPEND)

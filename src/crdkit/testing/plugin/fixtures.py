@@ -20,17 +20,19 @@ import pytest
 
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions, options_of
 from crdkit.options.syntax import output_path
-from crdkit.testing.plugin import isolation, output_hooks
+from crdkit.testing.plugin import isolation, output_hooks, teardown
 
 if TYPE_CHECKING:
     from crdkit.testing.plugin.reports import TestTrace  # noqa: F401 (the type of a stash key)
+    from crdkit.testing.plugin.users import Users
     from crdkit.testing.server import Server
 
-pytest_plugins = [isolation.__name__, output_hooks.__name__]
+pytest_plugins = [isolation.__name__, output_hooks.__name__, teardown.__name__]
 
 _OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
 _SERVER: Final = pytest.StashKey["Server"]()
+_USERS: Final = pytest.StashKey["Users"]()
 _VERSION_WARNINGS: Final = pytest.StashKey[list[str]]()
 _START_FAILURE: Final = pytest.StashKey[str]()
 _REDIRECTION: Final = pytest.StashKey[ExitStack]()
@@ -60,11 +62,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
-    """Protect a project that configures crdkit, before any ``conftest.py`` or test module creates a client on import.
+    """Protect a project that uses crdkit, before any ``conftest.py`` or test module creates a client on import.
 
     With ``crdkit_autostart``, such a client finds the test server.
     """
-    if _is_configured(early_config):
+    if _is_configured(early_config) or isolation.is_needed_at_start(early_config):
         isolation.protect(early_config)
     if _has_autostart(early_config):
         _read_options(early_config)
@@ -239,7 +241,9 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     if "apiserver_session" in getattr(item, "fixturenames", ()):
         _redirect(item, _session_server(item.config))
     elif _has_autostart(item.config):
-        _begin_trace(item, _session_server(item.config))
+        # Clients already act as the administrator, and a fixture may have pointed them at a server of its own.
+        begin = _redirect if _users(item.config).has_chosen else _begin_trace
+        begin(item, _session_server(item.config))
 
 
 @pytest.hookimpl(wrapper=True)
@@ -259,29 +263,29 @@ def _raise_handler_error(config: pytest.Config) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, object, object]:
-    """Make sure that the teardown code of a fixture that uses `apiserver_session` connects to the test server.
+def pytest_fixture_setup(
+    fixturedef: pytest.FixtureDef[Any], request: pytest.FixtureRequest
+) -> Generator[None, object, object]:
+    """Give a fixture that outlasts its test a state of the Kubernetes clients of its own, also for its teardown."""
+    if request.scope == "function" or isolation.PROTECTION not in request.config.stash:
+        return (yield)
+    with _users(request.config).setting_up(fixturedef, request):
+        return (yield)
 
-    A session- or module-scoped fixture may be torn down after a test that does not use the server. Its Kubernetes
-    clients would otherwise find no server.
-    """
-    server = request.config.stash.get(_SERVER, None)
-    if server is None or request.scope == "function" or "apiserver_session" not in request.fixturenames:
-        return (yield)
-    redirection = ExitStack()
-    request.addfinalizer(redirection.close)  # Finalizers run in reverse order.
-    try:
-        return (yield)
-    finally:
-        redirected = isolation.redirected(request.config, server, request.fixturenames)
-        request.addfinalizer(partial(redirection.enter_context, redirected))
+
+def _users(config: pytest.Config) -> Users:
+    if _USERS not in config.stash:
+        from crdkit.testing.plugin.users import Users
+
+        config.stash[_USERS] = Users(isolation.protect(config))
+    return config.stash[_USERS]
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> Generator[None]:
     """Stop pointing Kubernetes clients at the test server, once the test's fixtures have been torn down."""
     try:
-        with item.stash.get(_REDIRECTION, ExitStack()), isolation.completed_teardown(item, nextitem):
+        with item.stash.get(_REDIRECTION, ExitStack()), teardown.completed(item, nextitem):
             return (yield)
     finally:
         _raise_handler_error(item.config)
@@ -303,6 +307,8 @@ def pytest_runtest_makereport(
         from crdkit.testing.traces import TITLE
 
         explanation = trace.explain(call.excinfo, item.path)
+        if conflict := _users(item.config).conflict:
+            explanation = f"crdkit: {conflict}\n{explanation}"
         if item.config.getoption("showcapture", "all") != "all" and hasattr(report.longrepr, "addsection"):
             report.longrepr.addsection(TITLE, explanation)  # type: ignore[union-attr]  # Sections are hidden.
         else:
@@ -321,7 +327,7 @@ def pytest_runtest_makereport(
 
 def _redirect(item: pytest.Item, server: Server) -> None:
     item.stash[_SERVER] = server
-    redirected = isolation.redirected(item.config, server, getattr(item, "fixturenames", ()))
+    redirected = _users(item.config).during_test(getattr(item, "fixturenames", ()))
     item.stash.setdefault(_REDIRECTION, ExitStack()).enter_context(redirected)
     _begin_trace(item, server)
 
@@ -400,7 +406,7 @@ def _session_server(config: pytest.Config) -> Server:
             if failure := _install(server, config.getini("crdkit_crds")):
                 config.stash[_START_FAILURE] = failure
                 pytest.fail(failure, pytrace=False)
-            config.stash[_SERVER] = server
+            config.stash[_SERVER] = _users(config).server = server
             config.add_cleanup(cleanup.pop_all().close)
     return config.stash[_SERVER]
 

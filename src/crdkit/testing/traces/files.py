@@ -46,7 +46,7 @@ def default_path(started: float, process: int, *, of_tests: bool = False) -> Pat
 
 def _default_directory() -> Path | None:
     try:
-        return Path(os.path.realpath(default_cache_directory()), "traces")  # During a test, HOME may consist of links.
+        return default_cache_directory() / "traces"
     except NoHomeDirectory:
         return None
 

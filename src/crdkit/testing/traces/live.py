@@ -16,7 +16,17 @@ from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.storage.types import Entry
-from crdkit.apiserver.trace.entries import AnyEntry, Category, ChangeEntry, Delivery, Note, RequestEntry, Subject, Wait
+from crdkit.apiserver.trace.entries import (
+    AnyEntry,
+    Category,
+    ChangeEntry,
+    Delivery,
+    Note,
+    Origin,
+    RequestEntry,
+    Subject,
+    Wait,
+)
 from crdkit.apiserver.trace.lines import Log, ObjectJson, Unchanged
 from crdkit.apiserver.trace.trace import Excerpt
 from crdkit.testing.traces.scope import Scope, readable_entry
@@ -131,6 +141,12 @@ class LiveSection:
     def close_file_with(self, capture: Capture) -> None:
         """Add the objects and the logs of a capture to the server's own trace file."""
         self._trace.closing_lines = capture.closing_lines
+
+    async def has_requests(self) -> bool:
+        """Return whether a client may have sent a request over the network."""
+        entries, omitted = await self._excerpt()
+        origins = {kept.entry.origin for kept in entries if isinstance(kept.entry, RequestEntry)}
+        return bool(omitted) or not origins <= {Origin.SERVER, Origin.TEST}
 
     async def caveats(self) -> list[Caveat]:
         """Return the caveats about a pass. This is quick, since it looks only at notes and forbidden users."""

@@ -5,7 +5,7 @@ import socket
 
 import pytest
 
-from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
+from crdkit.isolation.plan import SERVICE_ACCOUNT
 from crdkit.testing import Rejected, Server
 from scripts.support.waiting import wait_until
 from tests.support.simulation.programs import (

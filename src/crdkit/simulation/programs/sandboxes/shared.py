@@ -13,6 +13,8 @@ from typing import Final, NamedTuple, override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.kubeconfig import encode_kubeconfig
+from crdkit.isolation.cover import PYTHON_SITE
+from crdkit.isolation.plan import SERVICE_ACCOUNT, TEST_KUBECONFIG_VARIABLE
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.kubelet.containers import containers_of
 from crdkit.simulation.objects import SERVICE, namespace_of, uid_of
@@ -26,8 +28,7 @@ from crdkit.simulation.services import selects_pod
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.network import LOOPBACK, Streams
-from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
-from crdkit.simulation.supervision.user_clusters import PYTHON_SITE, TEST_KUBECONFIG_VARIABLE
+from crdkit.simulation.supervision.specs import Mount
 
 _LEADER_ELECTION: Final = re.compile(r"--?(leader-elect|enable-leader-election)(=true)?")
 _ABSOLUTE_PATH: Final = re.compile(r"(?:(?<=file://)|(?<![\w./*-]))/(?!/)[\w./@+~-]*+")

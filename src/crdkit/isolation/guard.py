@@ -1,6 +1,7 @@
 """Keeps this process away from the developer's real clusters, by blocking connections to them.
 
-This catches Kubernetes clients that were configured before the test began and so cannot be redirected.
+This catches the clients that cannot be redirected: those that were configured before the test began, and without a
+mount, those that open ``~/.kube/config`` by its name.
 """
 
 import os
@@ -16,7 +17,8 @@ from typing import Any, Final
 from unittest.mock import patch
 from urllib.parse import urlsplit
 
-from crdkit.simulation.supervision import user_clusters
+from crdkit.isolation.cover import DEAD_END
+from crdkit.isolation.plan import ALLOW_VARIABLE, proxies
 
 type Endpoint = tuple[str, str]
 """A host and a port."""
@@ -24,6 +26,10 @@ type Endpoint = tuple[str, str]
 _MALFORMED: Final = (AttributeError, LookupError, TypeError, ValueError)
 _TUNNEL_REQUEST: Final = re.compile(rb"(?:CONNECT |[A-Z]+ http://)\[?([^ /\]]+)\]?:([0-9]+)[ /]")
 """The beginning of a request to an HTTP proxy, which names the host and the port of the server."""
+
+
+class WrongCluster(RuntimeError):
+    """Raised when a test tries to connect to a real cluster. It is not an `OSError`, which clients would retry."""
 
 
 def address_of(url: str) -> Endpoint:
@@ -57,7 +63,7 @@ def configured_clusters(kubeconfigs: Iterable[str | Path]) -> set[Endpoint]:
 
 def _proxy_addresses() -> set[Endpoint]:
     addresses = set()
-    for url in user_clusters.proxies():
+    for url in proxies(os.environ):
         with suppress(ValueError):  # No client can use it.
             addresses.add(address_of(url if "://" in url else f"http://{url}"))
     return addresses
@@ -68,6 +74,7 @@ class Guard:
 
     def __init__(self, addresses: AbstractSet[Endpoint]) -> None:
         self._addresses = addresses
+        self._reason = ""
 
     @contextmanager
     def installed(self) -> Iterator[None]:
@@ -89,11 +96,20 @@ class Guard:
         finally:
             self._addresses = previous
 
+    @contextmanager
+    def explaining(self, reason: str) -> Iterator[None]:
+        """Give a connection to `DEAD_END` another message during a ``with`` block."""
+        previous, self._reason = self._reason, reason
+        try:
+            yield
+        finally:
+            self._reason = previous
+
     def _checks(self) -> Iterator[tuple[object, str, Callable[..., None]]]:
         yield socket, "getaddrinfo", self._check
         yield socket.socket, "connect", self._check_connection
         yield socket.socket, "connect_ex", self._check_connection
-        if user_clusters.proxies():
+        if proxies(os.environ):
             yield socket.socket, "send", self._check_data
             yield socket.socket, "sendall", self._check_data
 
@@ -101,13 +117,13 @@ class Guard:
         name = host.decode() if isinstance(host, bytes) else str(host)
         if (name.lower(), str(port)) not in self._addresses:
             return
-        from crdkit.testing.errors import WrongCluster  # noqa: PLC0415 (start-up time)
-
-        is_hidden = (name, str(port)) == address_of(user_clusters.DEAD_END)
+        is_dead_end = (name, str(port)) == address_of(DEAD_END)
+        if is_dead_end and self._reason:
+            raise WrongCluster(self._reason)
         raise WrongCluster(
-            f"crdkit blocked a connection to {'your own cluster' if is_hidden else f'the cluster at {name}:{port}'}: "
-            "create Kubernetes clients during a test that uses the fixture apiserver, or set crdkit_autostart. "
-            f"If the suite needs a real cluster, set the variable {user_clusters.ALLOW_VARIABLE} to 1"
+            f"crdkit blocked a connection to {'your own cluster' if is_dead_end else f'the cluster at {name}:{port}'}: "
+            "create Kubernetes clients during a test that uses the fixture apiserver, or set crdkit_autostart, and "
+            f"let them follow KUBECONFIG instead of opening ~/.kube/config. For a real cluster, set {ALLOW_VARIABLE}=1"
         )
 
     def _check_connection(self, _: socket.socket, address: object) -> None:

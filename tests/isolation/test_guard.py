@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.testing.connection_guard import configured_clusters
+from crdkit.isolation.guard import configured_clusters
 
 
 @pytest.mark.parametrize("entry", ["{name: a}", "{cluster: null}", "{cluster: {server: 'https://host:PORT'}}"])
