@@ -11,7 +11,7 @@ import urllib.request
 from pathlib import Path
 
 BUG = sys.argv[1]
-CONFIG = json.loads((Path.home() / ".kube/config").read_text())
+CONFIG = json.loads(Path(os.environ["KUBECONFIG"]).read_text())
 CLUSTER = CONFIG["clusters"][0]["cluster"]
 TLS = ssl.create_default_context(cadata=base64.b64decode(CLUSTER["certificate-authority-data"]).decode())
 

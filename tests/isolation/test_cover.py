@@ -96,6 +96,34 @@ def test_a_kubeconfig_that_a_command_has_written_is_kept(home: Path, decoy: Deco
     assert capsys.readouterr().err == f"crdkit: what a command wrote to ~/.kube/config is now in {kept}\n"
 
 
+@pytest.mark.slow
+def test_git_has_the_users_settings_and_cannot_change_them(home: Path, decoy: Decoy) -> None:
+    decoy.write_kubeconfig(home / ".kube/config")
+    settings = '[include]\npath = name\n[includeIf "gitdir:~/work/"]\n\tpath = "~/address"\n[core]\neditor = vi\n'
+    files = {".gitconfig": settings, "name": "[user]\nname = Ann", "address": "[user]\nemail = ann@work"}
+    for name, content in files.items():
+        (home / name).write_text(content)
+    script = """
+        git init -q work && cd work && git config user.name && git config user.email && git config --global core.editor
+        git config --global core.editor ed
+        HOME=$PWD git config --global user.name Test
+    """
+    outputs = []
+    for _ in range(2):
+        with cover() as covered:
+            environment = covered.for_child(os.environ)
+            outputs.append(subprocess.check_output(["sh", "-ec", script], cwd=home, env=environment, text=True))
+    assert outputs == ["Ann\nann@work\nvi\n", "Ann\nann@work\ned\n"]
+    assert (home / ".gitconfig").read_text() == settings
+
+
+def test_a_script_gets_the_test_kubeconfig_only_after_an_option(home: Path, decoy: Decoy) -> None:
+    own = decoy.write_kubeconfig(home / ".kube/config")
+    script = "cp {0} saved; KUBECONFIG={1} a --kubeconfig '{1}' --kubeconfig={0}.old"
+    with cover() as covered:
+        assert covered.for_argument(script.format(own, own)) == script.format(own, home / HOMES / "0/.kube/config")
+
+
 @pytest.mark.parametrize(("link", "target"), [("0", ""), ("0/.kube", ".kube")])
 def test_a_link_to_the_real_files_is_never_followed(link: str, target: str, home: Path, decoy: Decoy) -> None:
     own = decoy.write_kubeconfig(home / ".kube/config").read_text()
@@ -178,6 +206,15 @@ def test_a_write_to_the_kubeconfig_lasts_or_fails(shell: str, write: str, rights
     kept = [path.read_text() for path in (machine.home / HOMES).glob("0/.kube/config.*")]
     assert (process.returncode, kept) == ((0, ["only copy"]) if rights is Rights.NO_MOUNTS else (1, [])), process.stdout
     assert decoy.url in (machine.home / ".kube/config").read_text()
+
+
+@slow
+def test_a_link_to_the_kubeconfig_cannot_be_replaced_by_a_copy(decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, Rights.USER)
+    (link := machine.home / ".kube/config").rename(machine.home / "dotfile")
+    link.symlink_to("../dotfile")
+    process = machine.run("""crdkit run -- sh -c 'cmp $KUBECONFIG ~/.kube/config && ! sed -i s/a/b/ ~/.kube/config'""")
+    assert (process.returncode, link.is_symlink()) == (0, True), process.stdout
 
 
 @slow
@@ -281,6 +318,8 @@ def test_a_failed_exploration_names_the_separate_home_once(decoy: Decoy, tmp_pat
     )
     output = machine.run("crdkit explore --jobs 1 scenario.yaml -- false").stdout
     assert output.count("programs ran with HOME=") == 1, output
+    shutil.rmtree(machine.home / ".kube")
+    assert "touch ~/.kube/config" in machine.run("crdkit explore --jobs 1 scenario.yaml -- false").stdout
 
 
 def covered(home: Path, privileges: str, script: str) -> subprocess.CompletedProcess[str]:

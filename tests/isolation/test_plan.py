@@ -27,7 +27,7 @@ HIDDEN = Plan(sets_kubeconfig=True)
         ),
         ({"is_in_pod": True}, HIDDEN._replace(hides_token=True), HIDDEN),
         ({"environment": {"CRDKIT_ALLOW_REAL_CLUSTER": "1"}, "kubeconfigs": [DEFAULT]}, Plan(), Plan()),
-        ({"environment": INNER, "substitutes": [DEFAULT]}, Plan(), Plan()),
+        ({"environment": INNER, "substitutes": [DEFAULT]}, HIDDEN, HIDDEN),
     ],
     ids=["nothing", "variable", "home", "named", "tracked", "tracked in home", "pod", "allowed", "inner"],
 )

@@ -51,11 +51,10 @@ DEFAULTS = {
     },
 }
 FILES = {
-    "NPM_CONFIG_USERCONFIG": "/h/.npmrc",
+    "NPM_CONFIG_GLOBALCONFIG": "/h/.npmrc",
     "PIP_CONFIG_FILE": "/h/.pip/pip.conf",
     "CONDARC": "/h/.condarc",
     "ASDF_CONFIG_FILE": "/h/.asdfrc",
-    "GIT_CONFIG_GLOBAL": "/h/.gitconfig",
     "NETRC": "/h/.netrc",
     "AWS_CONFIG_FILE": "/h/.aws/config",
     "AWS_SHARED_CREDENTIALS_FILE": "/h/.aws/credentials",
@@ -113,14 +112,14 @@ CHANGES = {
     "npm-other-file": (
         "linux",
         {"npm_config_userconfig": "/x"},
-        {"/x": b"cache = /y\n", "/h/.npmrc": b""},
+        {"/x": b"cache = /y\n"},
         {"NPM_CONFIG_CACHE": None},
     ),
     "npm-other-keys": (
         "linux",
         {},
         {"/h/.npmrc": b"; cache=/x\ncache-min=1\n"},
-        {"NPM_CONFIG_USERCONFIG": "/h/.npmrc"},
+        {"NPM_CONFIG_GLOBALCONFIG": "/h/.npmrc"},
     ),
     "only-npm-ignores-case": ("linux", {"gopath": "/x"}, {}, {}),
     "pip-follows-xdg": ("linux", {}, {PIP_USUAL: PIP_SETTING, PIP_LEGACY: PIP_SETTING}, {}),
@@ -212,7 +211,6 @@ TOOLCHAINS = os.environ.get("RUSTUP_HOME") or str(Path.home() / ".rustup")
         case("uv-settings", "uv cache dir", {".config/uv/uv.toml": 'cache-dir = "/mine"\n'}),
         case("conda", "micromamba config list channels", {".condarc": "channels: [mine]\n"}),
         case("pyenv", "pyenv root"),
-        case("git", "git config user.name", {".gitconfig": "[user]\nname = mine\n"}),
         case("git-xdg", "git config user.name", {".config/git/config": "[user]\nname = mine\n"}),
         case("gnupg", "gpgconf --list-dirs homedir"),
         case("docker", "docker context show", {".docker/config.json": '{"currentContext": "mine"}'}),

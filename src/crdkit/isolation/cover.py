@@ -80,6 +80,7 @@ class Cover:
         """A kubeconfig that has `DEAD_END`."""
         self._substitute, self._cache, self._cleanup = directory / "config", directory / "cache", cleanup
         self._home: SeparateHome | None = None
+        self._pointed_at = ""
         self._variables: dict[str, str] = {}
         """What this object has set in the environment."""
         self._hidden_paths = _names_of(machine.kubeconfigs)
@@ -107,17 +108,19 @@ class Cover:
         variables |= {"KUBECONFIG": kubeconfig, TEST_KUBECONFIG_VARIABLE: kubeconfig, "KUBECACHEDIR": str(self._cache)}
         variables |= planning.go_cache_variables(os.environ, os.urandom(8).hex())  # Go cannot see what a server has.
         with ExitStack() as stack:
-            stack.callback(self._show, read(self._substitute) or b"")
+            stack.callback(self._show_again, read(self._substitute) or b"")
             self._show(read(kubeconfig) or b"")
             stack.enter_context(self._setting(variables))
+            stack.callback(setattr, self, "_pointed_at", self._pointed_at)
+            self._pointed_at = kubeconfig
             yield
 
     def refresh(self) -> None:
         """Make kubectl and Helm forget the test server's APIs, and show its kubeconfig in ``~/.kube`` again."""
         if os.path.lexists(self._cache):
             shutil.rmtree(self._cache, ignore_errors=True)
-        if self._has_test_server:
-            self._show(read(self._variables["KUBECONFIG"]) or b"")
+        if self._pointed_at:
+            self._show(read(self._pointed_at) or b"")
 
     def for_child(self, environment: Mapping[str, str]) -> dict[str, str]:
         """Return the environment for a child, given this process's, an earlier copy, or one with only a few variables.
@@ -131,38 +134,34 @@ class Cover:
         kubeconfig = environment.get("KUBECONFIG", "")
         if kubeconfig == str(self._substitute) or self._names_hidden(kubeconfig):
             copied.add("KUBECONFIG")
-        overriding = set(filter(planning.is_overriding, copied))
-        result = {name: value for name, value in environment.items() if name not in overriding}
+        removed = set(filter(planning.is_overriding, copied)).difference(os.environ)
+        result = {name: value for name, value in environment.items() if name not in removed}
         variables = self._variables | self.home_variables
-        if self._has_test_server and (chosen := os.environ.get("KUBECONFIG")) and not self._names_hidden(chosen):
+        if self._pointed_at and (chosen := os.environ.get("KUBECONFIG")) and not self._names_hidden(chosen):
             variables["KUBECONFIG"] = chosen  # The test may have chosen another user.
         has_own_home = environment.get("HOME") not in (None, original.get("HOME"), variables.get("HOME"))
         missing = set() if has_own_home else {name for name in variables if not environment.get(name)}
         return result | {name: value for name, value in variables.items() if name in copied | missing}
 
-    def for_argument(self, argument: str) -> str:
-        """Return an argument of a child, in which a relative path too is treated as `for_text` treats the others."""
-        name, equals, path = argument.rpartition("=")
-        is_exposed = os.path.abspath(path) in self._exposed_paths  # noqa: PTH100
-        return self.for_text(f"{name}{equals}{os.path.abspath(path)}" if is_exposed else argument)  # noqa: PTH100
+    def for_argument(self, argument: str, *, is_relative: bool = True) -> str:
+        """Return an argument of a child, with the test's kubeconfig in place of one that no mount hides.
 
-    def for_text(self, text: str) -> str:
-        """Return an argument or a script with the test's kubeconfig in place of each that no mount hides.
-
-        A shell or make has often expanded ``--kubeconfig ~/.kube/config`` already. The command may also write to that
-        path, so the replacement is in a separate home directory, where nothing is deleted. Raises `OSError`.
+        A shell or make has often expanded ``--kubeconfig ~/.kube/config`` already. The path counts as a whole argument,
+        after an equals sign, or in a script after such an option. A script's ``cp`` must not get other content.
+        Unless the argument ``is_relative`` to this process's directory, only absolute paths count. Raises `OSError`.
         """
+        name, equals, path = argument.rpartition("=")
+        if (os.path.abspath(path) if is_relative else path) in self._exposed_paths:  # noqa: PTH100
+            return f"{name}{equals}{self._replacement()}"
         for path in self._exposed_paths:
-            if path in text:
-                home = self._reserve_home()
-                replacement = str(home.kubeconfig if home else self._substitute).replace("\\", "\\\\")
-                text = re.sub(rf"(?<![\w./-]){re.escape(path)}(?![\w./-])", replacement, text)
-        return text
+            pattern = rf"""((?i:kube[-_]?config)[= ]+["']?){re.escape(path)}(?![\w./-])"""
+            argument = re.sub(pattern, lambda match: f"{match[1]}{self._replacement()}", argument)
+        return argument
 
-    @property
-    def _has_test_server(self) -> bool:
-        """Whether a block of `point_at` is active. Nothing else sets this variable."""
-        return "KUBECACHEDIR" in self._variables
+    def _replacement(self) -> Path:
+        """Return a path for the test's kubeconfig at which nothing is lost, since the command may write there."""
+        home = self._reserve_home()
+        return home.kubeconfig if home else self._substitute
 
     def _names_hidden(self, search_path: str) -> bool:
         names = _names_of(Path(entry).absolute() for entry in search_path.split(os.pathsep) if entry)
@@ -183,6 +182,13 @@ class Cover:
         _overwrite(self._substitute, content)
         if self._home:
             self._home.provide(content)
+
+    def _show_again(self, content: bytes) -> None:
+        """Call `_show` after a command, whose status must not be lost if it has damaged its home directory."""
+        try:
+            self._show(content)
+        except OSError as error:
+            sys.stderr.write(f"crdkit: {error}\n")
 
     def _mount(self, plan: Plan, directory: Path) -> bool:
         """Make the mounts of a plan, and return whether that was possible."""
@@ -221,6 +227,16 @@ def home_variables(machine: Machine, path: Path) -> dict[str, str]:
     assert machine.home
     kept = tools.variables(machine.environment, machine.home, read, is_macos=sys.platform == "darwin")
     return {"HOME": str(path), **kept}
+
+
+def advice_without_requests() -> str:
+    """Return advice for a command that has failed without a request, if the user has no ``~/.kube/config``."""
+    if os.path.isfile(os.path.expanduser("~/.kube/config")):  # noqa: PTH111, PTH113 (there may be no home)
+        return ""
+    return (
+        "the command sent no request. If it opens ~/.kube/config instead of reading KUBECONFIG, create that file: "
+        "mkdir -p ~/.kube && touch ~/.kube/config"
+    )
 
 
 def python_site_variables() -> dict[str, str]:

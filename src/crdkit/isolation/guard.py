@@ -74,7 +74,8 @@ class Guard:
 
     def __init__(self, addresses: AbstractSet[Endpoint]) -> None:
         self._addresses = addresses
-        self._reason = ""
+        self.reason = ""
+        """The argument of `explaining`, during its block."""
 
     @contextmanager
     def installed(self) -> Iterator[None]:
@@ -99,11 +100,11 @@ class Guard:
     @contextmanager
     def explaining(self, reason: str) -> Iterator[None]:
         """Give a connection to `DEAD_END` another message during a ``with`` block."""
-        previous, self._reason = self._reason, reason
+        previous, self.reason = self.reason, reason
         try:
             yield
         finally:
-            self._reason = previous
+            self.reason = previous
 
     def _checks(self) -> Iterator[tuple[object, str, Callable[..., None]]]:
         yield socket, "getaddrinfo", self._check
@@ -118,8 +119,8 @@ class Guard:
         if (name.lower(), str(port)) not in self._addresses:
             return
         is_dead_end = (name, str(port)) == address_of(DEAD_END)
-        if is_dead_end and self._reason:
-            raise WrongCluster(self._reason)
+        if is_dead_end and self.reason:
+            raise WrongCluster(self.reason)
         raise WrongCluster(
             f"crdkit blocked a connection to {'your own cluster' if is_dead_end else f'the cluster at {name}:{port}'}: "
             "create Kubernetes clients during a test that uses the fixture apiserver, or set crdkit_autostart, and "

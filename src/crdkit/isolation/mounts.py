@@ -14,7 +14,7 @@ from typing import Final
 assert sys.platform == "linux"
 
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
-from crdkit.isolation.survey import read
+from crdkit.isolation.survey import locations, read
 from crdkit.system import namespaces
 
 _SYS_ADMIN: Final = 21
@@ -28,7 +28,8 @@ def mounted(sources: Mapping[Path, Path]) -> Iterator[bool]:
 
     If it has not, this process is unchanged. Otherwise it stays in its new namespaces.
     """
-    points = {path.resolve(): source for path, source in sources.items()}
+    # A link is covered too, or sed -i could replace it with a copy of the substitute.
+    points = {each: source for path, source in sources.items() for each in locations(path)}
     if _has_threads() or _has_snaps() or not _may_enter_namespace() or not _works_in_child(points):
         yield False
         return

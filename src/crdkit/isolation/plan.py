@@ -34,7 +34,7 @@ class Machine(NamedTuple):
     kubeconfigs: Sequence[Path] = ()
     """The user's kubeconfigs: those below ``~/.kube``, and the others that clients read by default."""
     tracked: Collection[Path] = ()
-    """Those that git tracks. With a mount over one, ``git commit -a`` would commit the test's credentials."""
+    """Those that git may track. With a mount over one, ``git commit -a`` would commit the test's credentials."""
     substitutes: Sequence[Path] = ()
     """The files below ``~/.kube`` in which an outer crdkit shows its own kubeconfig."""
     is_in_pod: bool = False
@@ -63,8 +63,10 @@ def plan(machine: Machine, *, can_mount: bool, has_server: bool) -> Plan:
     environment = machine.environment
     files = [*machine.kubeconfigs, *(machine.substitutes if has_server else ())]
     is_exposed = bool(files) or machine.is_in_pod
-    if not is_hiding(environment) or (outer_kubeconfig(environment) and not is_exposed):
-        return Plan()  # The variables of an outer --in-cluster stay.
+    if not is_hiding(environment):
+        return Plan()
+    if outer_kubeconfig(environment) and not is_exposed:
+        return Plan(sets_kubeconfig=True)  # The variables of an outer --in-cluster stay.
     mounts = [path for path in files if can_mount and path not in machine.tracked]
     in_home = [path for path in files if machine.home and path.is_relative_to(machine.home / ".kube")]
     return Plan(

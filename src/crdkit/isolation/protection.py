@@ -59,7 +59,7 @@ class Protection:
 
     @contextmanager
     def without_cluster(self, reason: str) -> Iterator[None]:
-        """Make clients that have no configuration of their own fail for a reason, during a ``with`` block."""
+        """Make new clients and subprocesses fail for a reason, during a ``with`` block."""
         target = Target(DEAD_END, "none", str(self.cover.dead_end), None)
         with self._guard.explaining(reason), self._pointing_at(target):
             yield
@@ -86,6 +86,8 @@ class Protection:
                 given = {os.fsdecode(name): os.fsdecode(value) for name, value in environment.items()}
                 if (protected := self.cover.for_child(self._updated(given))) != given:
                     kwargs["env"] = protected
+            if self._guard.reason and (kwargs.get("env") or os.environ).get("KUBECONFIG") == str(self.cover.dead_end):
+                raise guard.WrongCluster(self._guard.reason)  # A test may take a failure of the child for a denial.
             constructor(process, self._replaced(args), *others, **kwargs)
 
         return construct
@@ -97,7 +99,7 @@ class Protection:
         if not isinstance(command, str | os.PathLike):
             return command
         text = os.fsdecode(command)
-        return command if (replaced := self.cover.for_text(text)) == text else replaced
+        return command if (replaced := self.cover.for_argument(text, is_relative=False)) == text else replaced
 
     def _updated(self, environment: dict[str, str]) -> dict[str, str]:
         """Return a child's variables with the present ``KUBECONFIG``, if they have crdkit's from before the tests.

@@ -36,7 +36,7 @@ def survey() -> Machine:
         environment=environment,
         home=next(iter(homes), None),
         kubeconfigs=kubeconfigs,
-        tracked=set(filter(_may_be_tracked, kubeconfigs)),
+        tracked={path for path in kubeconfigs if any(map(_may_be_tracked, locations(path)))},
         substitutes=substitutes,
         is_in_pod=not is_inner and os.path.lexists(SERVICE_ACCOUNT),
     )
@@ -49,6 +49,11 @@ def read(path: str | Path, limit: int = -1) -> bytes | None:
             return file.read(limit)
     except OSError:
         return None
+
+
+def locations(path: Path) -> list[Path]:
+    """Return the real path of a file, and then that of the link if ``path`` is one."""
+    return list(dict.fromkeys([path.resolve(), path.parent.resolve() / path.name]))
 
 
 def _homes() -> list[Path]:
@@ -76,7 +81,6 @@ def _kubeconfigs_below(directory: str, *, follows_links: bool = True) -> Iterato
 
 def _may_be_tracked(path: Path) -> bool:
     """Return whether git tracks a file, or cannot be asked although the file is in a repository."""
-    path = path.resolve()
     if not any(os.path.lexists(parent / ".git") for parent in path.parents):
         return False
     command = ["git", "-c", "core.fsmonitor=", "--literal-pathspecs", "ls-files", "--error-unmatch", "--", path.name]

@@ -2,6 +2,7 @@
 
 No row may lead to a kubeconfig, so there is none for minikube or k3d. Nor is there one for uv, which follows the XDG
 variables on both systems, for Maven and Gradle, since Java does not read ``HOME``, or for nvm, which exports its own.
+Git gets a copy of its settings from `homes`.
 """
 
 import re
@@ -46,8 +47,8 @@ ROWS: Final = (
     Row("CARGO_HOME", "~/.cargo"),
     Row("RUSTUP_HOME", "~/.rustup"),
     Row("MAVEN_USER_HOME", "~/.m2"),  # For mvnw, which is a shell script.
-    Row("NPM_CONFIG_USERCONFIG", "~/.npmrc", is_file=True),
-    Row("NPM_CONFIG_CACHE", "~/.npm", setting=("cache", "$NPM_CONFIG_USERCONFIG")),
+    Row("NPM_CONFIG_GLOBALCONFIG", "~/.npmrc", is_file=True),  # npm config set does not write to this one.
+    Row("NPM_CONFIG_CACHE", "~/.npm", setting=("cache", "$NPM_CONFIG_USERCONFIG", "$NPM_CONFIG_GLOBALCONFIG")),
     Row("PYTHONUSERBASE", "~/.local"),
     # With this variable, pip skips the user's other files. So the one of the highest priority is kept.
     Row("PIP_CONFIG_FILE", macos=f"{_MACOS_DATA}/pip/pip.conf", is_file=True, unless=("XDG_DATA_HOME",)),
@@ -68,7 +69,6 @@ ROWS: Final = (
     Row("SDKMAN_DIR", "~/.sdkman"),
     Row("VOLTA_HOME", "~/.volta"),
     Row("KREW_ROOT", "~/.krew"),
-    Row("GIT_CONFIG_GLOBAL", "~/.gitconfig", is_file=True),
     Row("GNUPGHOME", "~/.gnupg"),  # Git's settings may ask for signed commits.
     Row("NETRC", "~/.netrc", is_file=True),
     Row("DOCKER_CONFIG", "~/.docker"),

@@ -17,6 +17,9 @@ FILES = {
     "go.mod": "module example.com/m\n\ngo 1.24\n",
     "crd.yaml": "valid",
     "rules": "[]",
+    ".work/crd.json": "{}",
+    "pure/api.go": 'package pure\n\ntype Spec struct{ Size int `json:"size"` }\n',
+    "suite/other_test.go": "package suite\n",
     "pure/types.go": "package pure\n\n// +kubebuilder:validation:Maximum=10\nconst Size = 1\n",
     "pure/pure_test.go": 'package pure\n\nimport "testing"\n\nfunc TestIt(t *testing.T) {}\n',
     # Like the example's suite, it starts the server and reads the CRD where Go does not record that.
@@ -59,6 +62,9 @@ def record(project: Path, command: str = "go test", option: str = "", *, allow_u
         ("crd.yaml", "valid", "valid", True),
         ("pure/types.go", "Size = 1", "Size = 2", True),
         ("crd.yaml", "valid", "wrong", False),
+        (".work/crd.json", "{}", "[]", False),
+        ("pure/api.go", '"size"', '"count"', False),
+        ("suite/other_test.go", "suite", "suite // skipped", False),
         ("rules", "[]", "{}", False),
         ("pure/types.go", "Maximum=10", "Maximum=11", False),
         ("suite/suite_test.go", "TEST_ASSET", "OWN", False),
@@ -70,8 +76,11 @@ def test_the_key_follows_what_go_cannot_see(name: str, old: str, new: str, is_sa
     assert (record(project) == before) == is_same
 
 
-def test_only_the_same_command_may_start_no_server(project: Path) -> None:
-    assert len({record(project), record(project, "go test ./pure"), record(project, allow_unused=True)}) == 3
+def test_only_the_same_command_may_start_no_server(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (project / "loop").symlink_to(".")
+    records = {record(project), record(project, "go test ./pure"), record(project, allow_unused=True)}
+    monkeypatch.setenv("SKIP_INTEGRATION", "1")
+    assert len(records | {record(project)}) == 4
 
 
 def test_nothing_is_cached_for_another_language_or_for_an_output(project: Path) -> None:

@@ -15,7 +15,7 @@ class Detector:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_load_initial_conftests(self, early_config):
-        self.result = detection.names_fixture(early_config)
+        self.result = detection.Detector(early_config).finds_in_arguments()
         raise pytest.UsageError
 
 
@@ -23,6 +23,8 @@ class Detector:
     ("files", "arguments", "expected"),
     [
         ({"a/b/test_a.py": USES}, "", True),
+        ({"test_a.py": USES}, "--image op:dev", True),
+        ({"pytest.ini": "[pytest]\nusefixtures = apiserver"}, "", True),
         ({"check.py": USES}, "check.py::test_it", True),
         ({"conftest.py": "@fixture\ndef a(apiserver_session): pass", "a/test_a.py": ""}, "a/test_a.py", True),
         ({"a_test.py": "pytestmark = pytest.mark.usefixtures('apiserver')"}, "", True),

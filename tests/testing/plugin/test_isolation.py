@@ -230,6 +230,9 @@ def overriding(apiserver_session, wide):
 
 @pytest.mark.usefixtures("apiserver")
 class TestClass:
+    def test_a_later_load_does_not_replace_an_account(self, loads_account, loads):
+        pytest.raises(WrongCluster, user)
+
     def test_first(self, narrow):
         assert user() == "a"
 
@@ -252,8 +255,8 @@ class TestClass:
         assert user() == "b"
 
     def test_two_users_that_are_left(self):
-        assert "127.0.0.1:14" in subprocess.check_output("cat $KUBECONFIG", shell=True, text=True)
-        pytest.raises(WrongCluster, user)
+        pytest.raises(WrongCluster, subprocess.run, ["false"])
+        pytest.raises(WrongCluster, client.CoreV1Api().list_node)
 
 @pytest.mark.parametrize("number", [1, 2])
 def test_a_fixture_overrides_one_that_it_requests(apiserver, overriding, number):
@@ -274,8 +277,39 @@ def test_a_fixture_at_run_time_keeps_the_choice_of_the_test(apiserver, wide, req
         request.getfixturevalue("tmp_path_factory")
         assert user() == "own"
 
+first, second = chooser("function", NARROW_WAY, "first"), chooser("function", WIDE_WAY, "second")
+
+@pytest.fixture
+def operator():
+    return pytest.raises(WrongCluster, user)
+
+@pytest.fixture
+def loads():
+    config.load_kube_config()
+
+@pytest.fixture
+def loads_account(apiserver):
+    config.load_kube_config(apiserver.kubeconfig_for("default"))
+
+@pytest.fixture
+def on_top(apiserver, first, second):
+    with choose(apiserver, "redirection", "top"):
+        yield
+
+def test_one_fixture_of_the_test(apiserver, first, loads):
+    assert user() == "first"
+
+def test_two_fixtures_of_the_test(apiserver, first, second, operator):
+    pytest.raises(WrongCluster, user)
+
+def test_a_fixture_of_the_test_beside_a_wider_one(apiserver, wide, first):
+    pytest.raises(WrongCluster, user)
+
+def test_a_fixture_of_the_test_overrides_those_that_it_requests(on_top):
+    assert user() == "top"
+
 def test_the_report_has_the_reason(apiserver, wide, narrow):
-    subprocess.run("grep -v :14/ $KUBECONFIG", shell=True, check=True)
+    assert os.system("grep -v :14/ $KUBECONFIG") == 0
 """
 ENDING_USER = """
 import os, pytest
@@ -356,6 +390,29 @@ def test_nothing_from_import_time_leads_to_the_real_cluster(options: str, rights
     machine.add_variables()
     (machine.project / "test_it.py").write_text(FROM_IMPORT)
     process = machine.run(f"{PYTEST} {options}", RIGHTS=rights)
+    assert (process.returncode, decoy.visits) == (0, []), process.stdout
+
+
+@pytest.mark.parametrize(
+    ("files", "options"),
+    [
+        ({"conftest.py": "def pytest_addoption(parser): parser.addoption('--file')"}, "--file conftest.py"),
+        (
+            {
+                "conftest.py": "pytest_plugins = ['own']",
+                "own.py": "import pytest\n@pytest.fixture\ndef a(apiserver): ...",
+            },
+            "-n1",
+        ),
+    ],
+    ids=["option", "plugin"],
+)
+def test_an_unforeseen_use_is_protected_before_the_import(files, options: str, decoy: Decoy, tmp_path: Path) -> None:
+    machine = Machine(tmp_path, decoy, Rights.USER)
+    test = USES_CLUSTER.replace("test_it()", "test_it(a)" if "own.py" in files else "test_it(apiserver)")
+    for name, content in {**files, "test_it.py": test.replace("    visit()", "    pass")}.items():
+        (machine.project / name).write_text(content)
+    process = machine.run(f"{PYTEST} {options}")
     assert (process.returncode, decoy.visits) == (0, []), process.stdout
 
 
@@ -469,7 +526,7 @@ def test_each_test_has_the_identity_that_it_chose(tmp_path: Path) -> None:
 def test_a_user_is_chosen_or_clients_fail(choices: str, options: list[str], tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(SEVERAL_FIXTURES)
     output = run_pytest(tmp_path, *options, CHOICES=choices).stdout
-    assert "1 failed, 12 passed in" in output, output
+    assert "1 failed, 17 passed in" in output, output
     assert "FAILED test_it.py::test_the_report_has_the_reason" in output
     assert output.count("crdkit: the user of this test is ambiguous") == 1
 

@@ -134,11 +134,20 @@ def explore(
     if report.exploration.is_interrupted:
         sys.exit(_INTERRUPTED)
     if values["command"] and (report.reference.is_broken or report.common().fails_at(fail_on.severity)):
-        from crdkit.simulation.supervision.command import print_home_note
-
-        print_home_note()
+        _explain_isolation(report)
     _exit_if_incomplete(report, trace_line)
     reporting.exit_for(report.common(), fail_on, "no history could be tried")
+
+
+def _explain_isolation(report: ExplorationReport) -> None:
+    """Say how the hiding of the user's clusters may have made the operator's command fail."""
+    from crdkit.isolation.cover import advice_without_requests
+    from crdkit.simulation.supervision.command import print_home_note
+
+    print_home_note()
+    has_requests = any(step.requests for step in report.reference.shown_transcript.steps)
+    if not has_requests and (advice := advice_without_requests()):
+        reporting.warn(f"crdkit: {advice}")
 
 
 def _check_baseline_path(path: Path) -> None:

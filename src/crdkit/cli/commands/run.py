@@ -32,7 +32,7 @@ from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.applier import Applier
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options, usage_errors
-from crdkit.isolation.cover import python_site_variables
+from crdkit.isolation.cover import advice_without_requests, python_site_variables
 from crdkit.isolation.discovery import remove_discovery_file
 from crdkit.isolation.plan import SERVICE_ACCOUNT
 from crdkit.isolation.python_site.sitecustomize import write_service_account
@@ -58,10 +58,6 @@ if TYPE_CHECKING:
 _PLAIN_ARGUMENT: Final = re.compile(r"[a-z.][a-z0-9./_-]{0,40}")
 _NOT_STARTED: Final = (126, 127)
 """The exit statuses of a command that could not be started, or of a script that could not start one."""
-_NO_DEFAULT_KUBECONFIG: Final = (
-    "the command sent no request. If it opens ~/.kube/config instead of reading KUBECONFIG, create that file: "
-    "mkdir -p ~/.kube && touch ~/.kube/config"
-)
 
 
 @click.command(
@@ -190,8 +186,8 @@ async def _conclude(section: LiveSection, simulation: Simulation | None, trace_f
         capture = await section.capture(has_failed=True)
         if status not in _NOT_STARTED or capture.summarize().topics:
             _explain(section, capture, trace_file)
-        if 0 < status < _NOT_STARTED[0] and not _has_default_kubeconfig() and not await section.has_requests():
-            _report(_NO_DEFAULT_KUBECONFIG)
+        if 0 < status < _NOT_STARTED[0] and (advice := advice_without_requests()) and not await section.has_requests():
+            _report(advice)
         return status
     lines = summary.render_caveats(await section.caveats())
     if trace_file and simulation and simulation.programs:
@@ -204,10 +200,6 @@ async def _conclude(section: LiveSection, simulation: Simulation | None, trace_f
         reporting.warn("crdkit run: no container had an image that --exec names, so none of the programs was run")
         return 1
     return status
-
-
-def _has_default_kubeconfig() -> bool:
-    return os.path.isfile(os.path.expanduser("~/.kube/config"))  # noqa: PTH111, PTH113 (there may be no home)
 
 
 def _explain(section: LiveSection, capture: Capture, trace_file: Path | None) -> None:

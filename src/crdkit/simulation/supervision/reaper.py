@@ -45,8 +45,8 @@ def main(settings: str, *arguments: str) -> int:
             _remove(temporary)
         return 0
     environment, note = None, ""
-    try:
-        with contextlib.ExitStack() as stack:
+    with contextlib.ExitStack() as stack:
+        try:
             if network_of:  # This comes first, because it is impossible from another user namespace.
                 _join(network_of)
             if kubeconfig is not None:
@@ -55,10 +55,10 @@ def main(settings: str, *arguments: str) -> int:
                 if kubeconfig:
                     stack.enter_context(covered.point_at(kubeconfig))
                 environment, note = covered.for_child(os.environ), covered.note
-            status, has_crdkit_died = _supervise(list(arguments), environment, lifeline, wakeups)
-    except OSError as error:
-        sys.stderr.write(f"crdkit: cannot keep {arguments[0]} from your own clusters: {error}\n")
-        return 2
+        except OSError as error:
+            sys.stderr.write(f"crdkit: cannot keep {arguments[0]} from your own clusters: {error}\n")
+            return 2
+        status, has_crdkit_died = _supervise(list(arguments), environment, lifeline, wakeups)
     if status and note and is_watched:
         sys.stderr.write(f"{note}\n")
     if temporary and has_crdkit_died:

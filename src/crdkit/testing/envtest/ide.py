@@ -24,7 +24,7 @@ def write_variables(assets: Path) -> None:
     variables = environment(assets) | dict.fromkeys(filter(is_overriding, os.environ), "")
     variables |= {"KUBECONFIG": str(kubeconfig), **go_cache_variables({}, assets.name)}
     if plan(machine, can_mount=False, has_server=False).needs_home:
-        home = homes.SeparateHome(homes.parent_directory(machine) / "ide")
+        home = homes.SeparateHome(homes.parent_directory(machine) / "ide", machine.home)
         home.provide(DEAD_END_KUBECONFIG)
         # An IDE may lack the variables of this shell, and their defaults are then below the other HOME.
         variables |= {row.variable: os.environ[row.variable] for row in tools.ROWS if os.environ.get(row.variable)}

@@ -1,4 +1,4 @@
-"""What a fixture that outlasts a test has chosen for Kubernetes clients, and which choices apply to a test."""
+"""What a fixture has chosen for Kubernetes clients, and which choices apply to a test."""
 
 from __future__ import annotations
 
@@ -52,17 +52,18 @@ def between(before: State, after: State, server: Server, fixture: str, dependenc
     """Return the choice of a fixture whose setup has led from one state to another, if it has made one."""
     target = after.target if after.target is not before.target else None
     kubeconfig = after.kubeconfig if target or after.kubeconfig != before.kubeconfig else None
-    if not kubeconfig or guard.address_of(server.url) not in guard.configured_clusters(kubeconfig.split(os.pathsep)):
+    if not kubeconfig or _is_elsewhere(guard.configured_clusters(kubeconfig.split(os.pathsep)), server):
         target = kubeconfig = None
     configurations = {
         key: configuration
         for key, configuration in after.configurations.items()
-        if configuration is not before.configurations.get(key) and configuration.host == server.url
+        if configuration is not before.configurations.get(key)
+        and not _is_elsewhere({guard.address_of(configuration.host)}, server)
     }
     users = {_user_of_configuration(configuration, server) for configuration in configurations.values()}
     if kubeconfig:
         users.add(_user_of_kubeconfig(kubeconfig, server))
-    elif users == {_ADMINISTRATOR} and _user_of_kubeconfig(before.kubeconfig or "", server) == _ADMINISTRATOR:
+    elif users == {_ADMINISTRATOR} == _users_in(before, server):
         users.clear()
     changes = State(target, kubeconfig, configurations)
     return Choice(fixture, dependencies, changes, " and ".join(sorted(users))) if any(changes) else None
@@ -107,6 +108,16 @@ def applied(choices: Sequence[Choice], server: Server, protection: Protection) -
         if reason := conflict(choices):
             stack.enter_context(protection.without_cluster(reason))
         yield
+
+
+def _is_elsewhere(clusters: Collection[guard.Endpoint], server: Server) -> bool:
+    """Return whether some addresses are all those of other servers. The test server has several names."""
+    return bool(clusters) and guard.address_of(server.url)[1] not in {port for _, port in clusters}
+
+
+def _users_in(state: State, server: Server) -> set[str]:
+    loaded = (_user_of_configuration(configuration, server) for configuration in state.configurations.values())
+    return {_user_of_kubeconfig(state.kubeconfig or "", server), *loaded}
 
 
 def _user_of_configuration(configuration: Any, server: Server) -> str:

@@ -3,7 +3,7 @@
 import ast
 import glob
 import os
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from fnmatch import fnmatch
 from pathlib import Path
 from typing import Final
@@ -14,23 +14,43 @@ _FIXTURES: Final = frozenset({"apiserver", "apiserver_session"})
 _CONFTEST: Final = "conftest.py"
 
 
-def names_fixture(config: pytest.Config) -> bool:
-    """Return whether a test file that pytest is about to collect, or a ``conftest.py``, requests one of the fixtures.
+class Detector:
+    """Reads Python files for requests of the fixtures. One of the same name that a suite defines does not count."""
 
-    A fixture of the same name that the suite defines itself does not count.
-    """
-    own: set[str] = set()
-    for path in _files(config):
-        try:
-            source = path.read_bytes()
-            nodes = list(ast.walk(ast.parse(source))) if b"apiserver" in source else []
-        except OSError, SyntaxError, ValueError:  # There is no such file, or pytest reports the problem.
-            continue
-        functions = [node for node in nodes if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)]
-        own |= {node.name for node in functions if node.decorator_list and node.name not in _requested_by(node)}
-        if any((_FIXTURES - own) & _requested_by(node) for node in nodes):
-            return True
-    return False
+    def __init__(self, config: pytest.Config) -> None:
+        self._config = config
+        self._own: set[str] = set()
+        self._seen: set[Path] = set()
+
+    def finds_in_arguments(self) -> bool:
+        """Return whether the files that pytest will probably collect request a fixture, or its configuration does."""
+        return not _FIXTURES.isdisjoint(self._config.getini("usefixtures")) or self.finds_in(_files(self._config))
+
+    def finds_in(self, paths: Iterable[Path]) -> bool:
+        """Return whether a file requests a fixture. Pass each after the ``conftest.py`` files that apply to it."""
+        for path in paths:
+            nodes = [] if path in self._seen else _nodes(path)
+            self._seen.add(path)
+            functions = [node for node in nodes if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)]
+            self._own |= {
+                each.name for each in functions if each.decorator_list and each.name not in _requested_by(each)
+            }
+            if any((_FIXTURES - self._own) & _requested_by(node) for node in nodes):
+                return True
+        return False
+
+
+def conftests_above(path: Path, config: pytest.Config) -> list[Path]:
+    """Return the possible ``conftest.py`` files of a path, the outermost first."""
+    return [parent / _CONFTEST for parent in reversed(path.parents) if parent.is_relative_to(config.rootpath)]
+
+
+def _nodes(path: Path) -> list[ast.AST]:
+    try:
+        source = path.read_bytes()
+        return list(ast.walk(ast.parse(source))) if b"apiserver" in source else []
+    except OSError, SyntaxError, ValueError:  # There is no such file, or pytest reports the problem.
+        return []
 
 
 def _requested_by(node: ast.AST) -> set[object]:
@@ -47,11 +67,12 @@ def _files(config: pytest.Config) -> Iterator[Path]:
     patterns = config.getini("python_files")
     options, directory = config.known_args_namespace, config.invocation_params.dir
     ignored = {directory / name for name in options.ignore or ()}
-    arguments = [argument.partition("::")[0] for argument in options.file_or_dir]
+    # The value of an option that a conftest.py defines is still among these.
+    arguments = [name for each in options.file_or_dir if os.path.lexists(directory / (name := each.partition("::")[0]))]
     if not arguments and directory == config.rootpath:
         arguments = [path for pattern in config.getini("testpaths") for path in glob.glob(pattern, recursive=True)]  # noqa: PTH207
     for start in [Path(os.path.abspath(directory / name)) for name in arguments] or [directory]:  # noqa: PTH100
-        yield from (parent / _CONFTEST for parent in reversed(start.parents) if parent.is_relative_to(config.rootpath))
+        yield from conftests_above(start, config)
         if start.suffix == ".py":
             yield start
         for parent, subdirectories, names in start.walk():

@@ -266,8 +266,9 @@ def _raise_handler_error(config: pytest.Config) -> None:
 def pytest_fixture_setup(
     fixturedef: pytest.FixtureDef[Any], request: pytest.FixtureRequest
 ) -> Generator[None, object, object]:
-    """Give a fixture that outlasts its test a state of the Kubernetes clients of its own, also for its teardown."""
-    if request.scope == "function" or isolation.PROTECTION not in request.config.stash:
+    """Save and restore the state of the Kubernetes clients around a fixture's setup and teardown."""
+    is_without_server = request.scope == "function" and _SERVER not in request.node.stash
+    if is_without_server or isolation.PROTECTION not in request.config.stash:
         return (yield)
     with _users(request.config).setting_up(fixturedef, request):
         return (yield)

@@ -13,6 +13,7 @@ import sys
 from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
+from types import ModuleType
 from typing import TYPE_CHECKING, Any, Final
 
 import pytest
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
     from crdkit.isolation.protection import Protection
 
 PROTECTION: Final = pytest.StashKey["Protection"]()
+_DETECTOR: Final = pytest.StashKey[detection.Detector]()
+_FRAMEWORK: Final = ("_pytest.", "crdkit.")
 _UNTIL_EXIT: Final[list[ExitStack]] = []
 """Keeps the protection alive. A worker of multiprocessing drops the exit handlers, and collecting it would end it."""
 _SHARED_HOME: Final = "CRDKIT_SHARED_HOME"
@@ -58,12 +61,42 @@ def _close_in(pid: int, stack: ExitStack) -> None:
 
 
 def is_needed_at_start(config: pytest.Config) -> bool:
-    """Return whether a suite without settings for crdkit is known to use it, before any of its files is imported."""
-    return _SHARED_HOME in os.environ or detection.names_fixture(config)
+    """Return whether a suite without settings for crdkit is known to use it, before any of its files is imported.
+
+    Later, a ``conftest.py`` or pytest-xdist may have started a thread, which prevents the mount.
+    """
+    return _SHARED_HOME in os.environ or _detector(config).finds_in_arguments()
+
+
+def _detector(config: pytest.Config) -> detection.Detector:
+    return config.stash.setdefault(_DETECTOR, detection.Detector(config))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Protect a suite that has loaded a module with ``pytest_plugins``, if that requests the fixtures."""
+    config = session.config
+    if PROTECTION not in config.stash:
+        # An installed plugin is loaded for suites that do not use it, too.
+        installed = {id(plugin) for plugin, _ in config.pluginmanager.list_plugin_distinfo()}
+        modules = [each for each in config.pluginmanager.get_plugins() if isinstance(each, ModuleType)]
+        own = [each for each in modules if id(each) not in installed and not each.__name__.startswith(_FRAMEWORK)]
+        if _detector(config).finds_in(Path(each.__file__) for each in own if each.__file__):
+            protect(config)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pycollect_makemodule(module_path: Path, parent: pytest.Collector) -> None:
+    """Protect a suite before pytest imports a file that requests the fixtures, and that was not foreseen."""
+    config = parent.config
+    if PROTECTION not in config.stash:
+        paths = [*detection.conftests_above(module_path, config), module_path]
+        if _detector(config).finds_in(paths):
+            protect(config)
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Protect a suite whose files do not name the fixtures, as if a plugin requests them."""
+    """Protect a suite whose files do not name the fixtures, as if an installed plugin requests them."""
     if "apiserver_session" in getattr(item, "fixturenames", ()):
         protect(item.config)
 

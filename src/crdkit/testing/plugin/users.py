@@ -1,6 +1,6 @@
-"""Saves and restores the state of Kubernetes clients around each test, and each fixture that outlasts a test.
+"""Saves and restores the state of Kubernetes clients around each test and fixture.
 
-Such a fixture is set up and torn down in a state of its own. What it has changed there is its `Choice`, from which
+A fixture is set up and torn down in a state of its own. What it has changed there is its `Choice`, from which
 the state of each test is made anew. So nothing depends on the order in which pytest ends fixtures.
 """
 
@@ -20,7 +20,7 @@ from crdkit.testing.plugin.choices import Choice, State
 if TYPE_CHECKING:
     from crdkit.testing.server import Server
 
-_SCOPES: Final = ("session", "package", "module", "class")
+_SCOPES: Final = ("session", "package", "module", "class", "function")
 
 
 class Users:
@@ -59,7 +59,7 @@ class Users:
 
     @contextmanager
     def setting_up(self, fixture: pytest.FixtureDef[Any], request: pytest.FixtureRequest) -> Iterator[None]:
-        """Record the choice of a fixture that is set up in a ``with`` block, and outlasts the test."""
+        """Record the choice of a fixture that is set up in a ``with`` block."""
         name = fixture.argname
         dependencies = {other for direct in fixture.argnames for other in (direct, *self._dependencies.get(direct, ()))}
         self._dependencies[name] = dependencies
@@ -68,8 +68,10 @@ class Users:
         earlier = [choice for other, choice in self._choices.items() if other.scope in scopes]
         inherited = choices.applicable(earlier, dependencies, self._all_requested())
         # A fixture from getfixturevalue continues in the state of its caller, which may have chosen a user by itself.
-        has_own_state = name in self._requested and not self._is_in_setup
-        teardown = ExitStack()
+        is_requested = name in self._requested and not self._is_in_setup
+        # The state of the test suits a fixture of that test alone, until two users have been chosen.
+        has_own_state = is_requested and (fixture.scope != "function" or bool(self.conflict))
+        teardown, choice = ExitStack(), None
         request.addfinalizer(partial(self._end, fixture, teardown))  # Finalizers run in reverse order.
         was_in_setup, self._is_in_setup = self._is_in_setup, True
         try:
@@ -78,16 +80,20 @@ class Users:
                 yield
                 after = State.of(self._protection)
             if self.server and (choice := choices.between(before, after, self.server, name, dependencies - {name})):
-                self._choices[fixture] = choice
                 inherited.append(choice._replace(dependencies=[other.fixture for other in inherited]))  # for teardown
-                if has_own_state:
-                    self._renew_test()
-                else:
-                    self._run_time.add(name)
+                self._add(fixture, choice, is_requested=is_requested, has_own_state=has_own_state)
         finally:
             self._is_in_setup = was_in_setup
-            if self.server and (self._test or "apiserver_session" in request.fixturenames):
+            is_redirected = self.server and (self._test or "apiserver_session" in request.fixturenames)
+            if is_redirected and (choice or has_own_state or fixture.scope != "function"):
                 request.addfinalizer(partial(teardown.enter_context, self._applied(inherited)))
+
+    def _add(self, fixture: pytest.FixtureDef[Any], choice: Choice, *, is_requested: bool, has_own_state: bool) -> None:
+        self._choices[fixture] = choice
+        if not is_requested:
+            self._run_time.add(fixture.argname)
+        elif has_own_state or choices.conflict(self._applicable()):
+            self._renew_test()
 
     def _end(self, fixture: pytest.FixtureDef[Any], teardown: ExitStack) -> None:
         teardown.close()
@@ -98,10 +104,13 @@ class Users:
     def _all_requested(self) -> set[str]:
         return {*self._requested, *self._run_time}
 
+    def _applicable(self) -> list[Choice]:
+        return choices.applicable(list(self._choices.values()), self._all_requested())
+
     def _renew_test(self) -> None:
         if self._test:
             self._test.close()
-            applicable = choices.applicable(list(self._choices.values()), self._all_requested())
+            applicable = self._applicable()
             self.conflict = choices.conflict(applicable)
             self._test.enter_context(self._applied(applicable))
 
