@@ -40,6 +40,7 @@ DEAD_END_KUBECONFIG: Final = json.dumps(
         "current-context": "hidden",
     }
 ).encode()
+_OPTION: Final = re.compile(r"""(?i)(kube[-_]?config[= ]++["']?+)([^\s"';&|)]++)""")
 _HOME_NOTE: Final = (
     "crdkit: to hide ~/.kube without a mount, programs ran with HOME={}. For your real HOME, move your kubeconfigs out "
     f"of ~/.kube and name them in KUBECONFIG, or set {ALLOW_VARIABLE}=1, which hides no cluster."
@@ -153,10 +154,10 @@ class Cover:
         name, equals, path = argument.rpartition("=")
         if (os.path.abspath(path) if is_relative else path) in self._exposed_paths:  # noqa: PTH100
             return f"{name}{equals}{self._replacement()}"
-        for path in self._exposed_paths:
-            pattern = rf"""((?i:kube[-_]?config)[= ]+["']?){re.escape(path)}(?![\w./-])"""
-            argument = re.sub(pattern, lambda match: f"{match[1]}{self._replacement()}", argument)
-        return argument
+        return _OPTION.sub(self._replace_option, argument) if self._exposed_paths else argument
+
+    def _replace_option(self, match: re.Match[str]) -> str:
+        return f"{match[1]}{self._replacement()}" if match[2] in self._exposed_paths else match[0]
 
     def _replacement(self) -> Path:
         """Return a path for the test's kubeconfig at which nothing is lost, since the command may write there."""

@@ -7,6 +7,7 @@ Git gets a copy of its settings from `homes`.
 
 import re
 from collections.abc import Callable, Mapping
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -22,16 +23,17 @@ class Row(NamedTuple):
     is_file: bool = False
     """A variable for a file is set only if that exists, since some tools then fail or skip their other files."""
     setting: tuple[str, ...] = ()
-    """A pattern for the keys whose values this variable would override, and the settings files that may have them."""
+    """A glob for the keys whose values this variable would override, and the settings files that may have them."""
     unless: tuple[str, ...] = ()
     """The variables that this one would override, if the user has set them."""
 
 
+_SETTING: Final = re.compile(rb"(?m)^[ \t]*+([\w-]++)[ \t]*+[=:][ \t]*+\S")
 _PIP_MACOS_FILE: Final = "$XDG_DATA_HOME/pip/pip.conf"
 _PIP_FILES: Final = ("$PIP_CONFIG_FILE", "$XDG_CONFIG_HOME/pip/pip.conf", _PIP_MACOS_FILE)
-_PIP_CACHE_SETTING: Final = ("(no[-_])?cache[-_]dir", *_PIP_FILES)
+_PIP_CACHE_SETTING: Final = ("*cache[-_]dir", *_PIP_FILES)
 _PIP_CACHE_VARIABLES: Final = ("XDG_CACHE_HOME", "PIP_NO_CACHE_DIR")
-_ANY_KEY: Final = r"[\w-]+"
+_ANY_KEY: Final = "*"
 _MACOS_DATA: Final = "~/Library/Application Support"
 _GCLOUD_LOGIN: Final = "$CLOUDSDK_CONFIG/application_default_credentials.json"
 
@@ -95,8 +97,8 @@ def variables(
         return base and base + slash + rest
 
     def has_setting(key: str, *files: str) -> bool:
-        pattern = rf"(?m)^[ \t]*{key}[ \t]*[=:][ \t]*\S".encode()
-        return any(re.search(pattern, read(path) or b"") for path in map(expand, files) if path)
+        found = (name for path in map(expand, files) if path for name in _SETTING.findall(read(path) or b""))
+        return any(fnmatchcase(name.decode(), key) for name in found)
 
     for row in ROWS:
         path = expand((is_macos and row.macos) or row.linux)
