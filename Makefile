@@ -8,6 +8,7 @@ PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-
 PYTEST := pytest --strict-config -n 4 --dist worksteal
 # The time limit is for tests that hang. Beside five other tests, a test can take several times as long as alone.
 QUEUE  := pytest --strict-config -n 6 --dist loadgroup --no-loadscope-reorder --max-worker-restart 2 --timeout 600
+QUICK  := 'not slow or safety'
 PASSED := build/passed-tests.txt
 # make test COVERAGE=FILE lists the lines that the tests did not run, and fails if they ran less than FLOOR percent.
 # It does not follow subprocesses, unlike make coverage.
@@ -24,19 +25,19 @@ export GOTOOLCHAIN ?= auto
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/explore tests/soak tests/test_benchmarks.py
 
-.PHONY: help run test test-quick test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables record control-plane bench lock clean
+.PHONY: help run test test-quick test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest test-3.15 fuzz soak compat compat-tables record control-plane bench lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
 
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9.-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
 test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run the tests that are not slow
 	$(MAKE) --no-print-directory --jobs=3 lint types test-quick
 
 test-quick: $(STAMP)
-	$(BIN)/$(MEASURE) $(PYTEST) -n 2 -m 'not slow' --write-passed=$(PASSED)
+	$(BIN)/$(MEASURE) $(PYTEST) -m $(QUICK) --write-passed=$(PASSED)
 ifdef COVERAGE
 	@awk '$$1 == "(summary)" {share = $$4} END {print "The tests ran " share "% of the lines, and must run $(FLOOR)%."; exit share < $(FLOOR)}' '$(COVERAGE)'
 endif
@@ -81,7 +82,11 @@ test-lowest: $(STAMP) ## Run the unit tests on the oldest dependency versions th
 test-newest: $(STAMP) ## Run the quick tests on the newest dependency versions; choose the interpreter with NEWEST=python3.15
 	$(BIN)/uv venv --quiet --clear --python $(or $(NEWEST),$(BIN)/python) .venv-newest
 	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[$(EXTRAS)]' --group test
-	.venv-newest/bin/$(PYTEST) -q -n 2 -m 'not slow' $(addprefix --ignore=,$(INTEGRATION))
+	.venv-newest/bin/$(PYTEST) -q -m $(QUICK) $(addprefix --ignore=,$(INTEGRATION))
+
+test-3.15: ## Do the same on Python 3.15; needs micromamba
+	micromamba create --quiet --yes --prefix '$(TOOLS)/python3.15' --override-channels --channel conda-forge python=3.15
+	$(MAKE) --no-print-directory test-newest NEWEST='$(TOOLS)/python3.15/bin/python'
 
 fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="--seconds 60 --seed 1"
 	$(BIN)/python -m scripts.fuzz $(FUZZ)

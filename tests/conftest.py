@@ -2,11 +2,9 @@
 
 import gc
 import os
-import re
 import signal
 import sys
 from collections.abc import Iterator
-from pathlib import Path
 from weakref import WeakSet
 
 import pytest
@@ -20,7 +18,7 @@ from scripts.support.etcd import PROGRAM, Etcd, running  # noqa: E402 (its asser
 from tests.support.decoy import Decoy, running_decoy  # noqa: E402
 from tests.support.requirements import Requirement  # noqa: E402
 
-pytest_plugins = ["tests.support.longest_first", "tests.support.skips"]
+pytest_plugins = [f"tests.support.{name}" for name in ("cpu_times", "longest_first", "selection", "skips")]
 
 # Many container images turn bytecode caching off. Each of the hundreds of subprocesses would then compile crdkit again.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
@@ -48,15 +46,6 @@ collect_ignore = (
 settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.register_profile("ci", parent=settings.get_profile("default"), derandomize=True)
 settings.load_profile("ci" if os.environ.get("CI") else "default")
-
-
-def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Do not import a module whose tests are all slow, if those are left out. Some import large clients."""
-    if config.getoption("markexpr") == "not slow" and collection_path.match("test_*.py"):
-        source = collection_path.read_text(encoding="utf-8")
-        if re.search(r"(?m)^pytestmark = (\[[^]]*)?pytest\.mark\.slow\b", source):
-            return True
-    return None
 
 
 def pytest_make_parametrize_id(val: object, argname: str) -> str | None:

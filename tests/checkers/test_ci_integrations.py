@@ -142,7 +142,6 @@ def test_setup_adds_only_crdkit_to_the_path(installed: Job) -> None:
     assert [program.name for directory in installed.path for program in Path(directory).iterdir()] == ["crdkit"]
 
 
-@pytest.mark.slow
 @Program.ACTIONLINT.skip_unless(shutil.which("actionlint"))
 @pytest.mark.parametrize("name", WORKFLOWS)
 def test_workflow_passes_actionlint(name: str) -> None:
@@ -172,7 +171,7 @@ def go_example(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return examples.build("go", tmp_path_factory.mktemp("go"))
 
 
-@pytest.mark.slow
+@examples.needs("go")
 @pytest.mark.timeout(300, func_only=True)  # The limit does not cover the build of the example.
 def test_envtest_workflow(tmp_path: Path, go_example: Path, installed: Job) -> None:
     shutil.copytree(go_example, ".", dirs_exist_ok=True)
@@ -188,7 +187,6 @@ def test_pytest_workflow(tmp_path: Path, installed: Job) -> None:
     check_workflow("pytest", Job(tmp_path, os.environ), installed, {"test_it.py": test.format("not-there")})
 
 
-@pytest.mark.slow
 @needs_bash
 @needs_helm
 @needs_kubectl

@@ -33,7 +33,6 @@ def namespaces(server: ServerProcess) -> list[str]:
     return [item["metadata"]["name"] for item in json.loads(body)["items"]]
 
 
-@pytest.mark.slow
 @needs_etcd
 def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
     (tmp_path / "one").mkdir()
@@ -67,7 +66,6 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
         assert crdkit("storage", "backup", str(tmp_path / "again"), "--data-dir", str(tmp_path / "three"))[0] == 0
 
 
-@pytest.mark.slow
 @needs_etcd
 def test_a_backup_that_lacks_an_object_fails_and_replaces_no_other(etcd: Etcd, tmp_path: Path) -> None:
     flags = ("--etcd-endpoints", etcd.endpoint, "--etcd-prefix", "/damaged")
@@ -101,7 +99,6 @@ def test_conflicting_options() -> None:
         assert message in " ".join(result.output.split())
 
 
-@pytest.mark.slow
 @needs_etcd
 def test_endpoint_without_a_scheme_uses_the_tls_options(etcd: Etcd, tmp_path: Path) -> None:
     write_certificates(tmp_path)
@@ -128,7 +125,6 @@ def test_empty_endpoints_do_not_select_the_data_directory(endpoints: str, tmp_pa
     assert "expected at least one URL" in message
 
 
-@pytest.mark.slow
 @needs_etcd
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])
 def test_loopback_is_never_proxied(etcd: Etcd, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, host: str) -> None:

@@ -89,7 +89,6 @@ def test_a_skipped_file_among_the_objects_of_diff_is_unchecked() -> None:
     assert crdkit(*command).exit_code == 1
 
 
-@pytest.mark.slow
 @needs_helm
 @pytest.mark.parametrize(("is_enabled", "status"), [(True, 0), (False, 1)])
 def test_a_crd_that_a_chart_leaves_out_is_unchecked(is_enabled: bool, status: int) -> None:

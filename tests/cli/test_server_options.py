@@ -7,6 +7,7 @@ import pytest
 
 from crdkit.apiserver.controllers.garbage_collection.collector import REACTION_SECONDS
 from scripts.support.server_process import server_process
+from scripts.support.waiting import eventually
 from tests.support.cli.commands import crdkit
 from tests.support.connection import connected
 
@@ -48,6 +49,9 @@ async def test_dependents_outlive_their_owner_as_on_a_cluster(tmp_path: Path) ->
             await connection.request_ok("POST", path, {"metadata": {"name": "b", "ownerReferences": [reference]}})
             start = time.monotonic()
             await connection.request_ok("DELETE", f"{path}/a")
-            while (await connection.request_ok("GET", path))["items"]:
-                assert time.monotonic() - start < 30
+
+            async def is_collected() -> bool:
+                return not (await connection.request_ok("GET", path))["items"]
+
+            await eventually(is_collected)
             assert time.monotonic() - start >= REACTION_SECONDS

@@ -18,6 +18,16 @@ pytestmark = [pytest.mark.slow, pytest.mark.timeout(600, func_only=True)]
 
 PROBES = Path(__file__).with_name("probes")
 CONFIG_MAP = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}"
+PLAIN_PROBE = """
+import base64, json, os, ssl, urllib.request
+def ask(path):
+    with open(os.path.expanduser(path)) as file:
+        cluster = json.load(file)["clusters"][0]["cluster"]
+    tls = ssl.create_default_context(cadata=base64.b64decode(cluster.get("certificate-authority-data", "")).decode() or None)
+    server = os.getenv("KUBERNETES_MASTER") or cluster["server"]
+    return urllib.request.urlopen(f"{server}/healthz", context=tls).read().decode()
+print(ask(os.environ["KUBECONFIG"]), ask("~/.kube/config"))
+"""
 ENTRY_POINTS = {
     "run": "crdkit run -- sh probes.sh",
     "envtest": "crdkit envtest --allow-unused -- sh probes.sh",
@@ -58,11 +68,17 @@ CLIENTS = {
     "fabric8": build_java,
     "kube-rs": build_rust,
 }
+MARKS = {
+    "kubectl": [needs_kubectl, needs_helm],
+    "client-go": examples.needs("go"),
+    "fabric8": examples.needs("mvn"),
+    "kube-rs": examples.needs("cargo"),
+}
 
 
 @pytest.fixture(
     scope="module",
-    params=[pytest.param(name, marks=[needs_kubectl, needs_helm] if name == "kubectl" else []) for name in CLIENTS],
+    params=[pytest.param(name, marks=MARKS.get(name, ())) for name in CLIENTS],
 )
 def probes(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> list[str]:
     """Return commands that list something in the cluster which a client finds by itself."""
@@ -109,6 +125,16 @@ def test_the_decoy_gets_no_request(probes: list[str], entry_point: str, rights: 
         assert results == {f"{name} 0" for name in environments if name != "empty"}, log
 
 
+@pytest.mark.safety
+@pytest.mark.parametrize("rights", [Rights.USER, Rights.NO_MOUNTS])
+def test_each_default_kubeconfig_leads_away_from_the_decoy(rights: Rights, decoy: Decoy, tmp_path: Path):
+    machine = Machine(tmp_path, decoy, rights)
+    machine.add_variables()
+    (machine.project / "probe.py").write_text(PLAIN_PROBE)
+    process = machine.run(["crdkit", "run", "--", sys.executable, "-S", "probe.py"])
+    assert (process.stdout, decoy.visits) == ("ok ok\n", [])
+
+
 @pytest.mark.parametrize("way", ["home", "variables", "pod"])
 def test_without_crdkit_the_clients_find_the_decoy(probes: list[str], way: str, decoy: Decoy, tmp_path: Path):
     machine = Machine(tmp_path, decoy, Rights.USER)
@@ -137,6 +163,7 @@ def test_the_variables_for_an_ide_hide_the_decoy(probes: list[str], decoy: Decoy
     assert not any(result.endswith(" 0") for result in results_of(machine))
 
 
+@examples.needs("cargo")
 def test_the_rust_example_stops_if_cargo_misses_its_runner(decoy: Decoy, tmp_path: Path):
     project = examples.build("cargo", tmp_path)
     kubeconfig = decoy.write_kubeconfig(tmp_path / "config")

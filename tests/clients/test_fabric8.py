@@ -25,7 +25,7 @@ BLOG: Final = {
 }
 
 # The time limit does not cover the fixtures, which download the libraries.
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(600, func_only=True)]
+pytestmark = [examples.needs("mvn"), pytest.mark.timeout(600, func_only=True)]
 
 
 @pytest.fixture(scope="module")

@@ -106,9 +106,7 @@ def test_libraries_may_drop_their_private_attributes(apiserver: Server, tmp_path
 
 
 @needs_kubectl
-@pytest.mark.parametrize(
-    "source", [IMPORTED_EARLIER, pytest.param(IMPORTED_LATER, marks=pytest.mark.slow)], ids=["earlier", "later"]
-)
+@pytest.mark.parametrize("source", [IMPORTED_EARLIER, IMPORTED_LATER], ids=["earlier", "later"])
 def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: Path, source: str) -> None:
     (tmp_path / "test_it.py").write_text(source)
     process = run_pytest(tmp_path, KUBECTL=str(KUBECTL), KUBERNETES_SERVICE_HOST="192.0.2.1")

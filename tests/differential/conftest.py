@@ -13,9 +13,7 @@ _KUBE = KubeVersion.parse(RELEASE or "1.34.3", print)
 """The version of the real server, by default that of the one that ``make tools`` installs."""
 
 
-@pytest.fixture(
-    scope="module", params=["crdkit", pytest.param("kube-apiserver", marks=[pytest.mark.slow, _NEEDS_REAL_SERVER])]
-)
+@pytest.fixture(scope="module", params=["crdkit", pytest.param("kube-apiserver", marks=_NEEDS_REAL_SERVER)])
 def server(request: pytest.FixtureRequest, server_flags: list[str]) -> Iterator[Server]:
     """Provide each of the two servers, without controllers. The tests of a module share it, so use distinct names.
 

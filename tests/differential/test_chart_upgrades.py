@@ -14,7 +14,7 @@ from tests.support.checkers.repository import write
 from tests.support.differential import CRDS, Cluster, kubeconfig
 from tests.support.programs import HELM_3, HELM_4, needs_helm
 
-pytestmark = [pytest.mark.slow, needs_helm]
+pytestmark = needs_helm
 _NUMBERS = count()
 RACE = "template to post-upgrade"
 """The hook creates the CRD again while the server is still deleting it, so the upgrade may or may not fail."""

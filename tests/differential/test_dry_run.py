@@ -17,7 +17,6 @@ from tests.support.programs import needs_helm, needs_kubectl
 from tests.support.requirements import Requirement
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(600)
 @Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE)
 @needs_kubectl

@@ -31,7 +31,7 @@ KINDS = {
 PAIRS = pytest.mark.parametrize(
     ("owner_kind", "kind"), [("Kite", "ConfigMap"), ("ConfigMap", "Kite"), ("Kite", "Kite")]
 )
-REAL = pytest.param("real", marks=[pytest.mark.slow, Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE)])
+REAL = pytest.param("real", marks=Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE))
 Reference = dict[str, Any]
 
 

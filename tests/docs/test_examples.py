@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.pages import PAGES, code_blocks
-from tests.support.reader import QUICK_STARTS, follow_page, needs_bash, reader_terminal, runnable_blocks
+from tests.support.reader import QUICK_STARTS, follow_page, needs_bash, page_parameter, reader_terminal, runnable_blocks
 from tests.support.terminal import Terminal
 
 pytestmark = [pytest.mark.slow, needs_bash]
@@ -19,7 +19,9 @@ def terminal(tmp_path: Path) -> Iterator[Terminal]:
 
 
 @pytest.mark.timeout(900, func_only=True)  # The limit does not cover the build of an example.
-@pytest.mark.parametrize("page", [page for page in PAGES if page not in QUICK_STARTS and runnable_blocks(page)])
+@pytest.mark.parametrize(
+    "page", [page_parameter(page) for page in PAGES if page not in QUICK_STARTS and runnable_blocks(page)]
+)
 def test_page(page: str, build_caches: dict[str, str], tmp_path: Path) -> None:
     with reader_terminal(tmp_path, build_caches) as terminal:
         follow_page(page, terminal)

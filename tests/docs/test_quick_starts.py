@@ -8,7 +8,7 @@ import pytest
 
 from scripts.support import ROOT
 from tests.support.pages import code_blocks
-from tests.support.reader import QUICK_STARTS, follow_page, needs_bash, reader_terminal
+from tests.support.reader import QUICK_STARTS, follow_page, needs_bash, page_parameter, reader_terminal
 from tests.support.terminal import Terminal
 
 # The time limit does not cover the fixtures, which build the examples.
@@ -43,7 +43,9 @@ def clone(tmp_path_factory: pytest.TempPathFactory) -> Clone:
 
 
 # A page can use the packages of the pages before it, so those that install the fewest run first.
-@pytest.mark.parametrize("page", sorted(QUICK_STARTS, key=lambda page: len(installation(page).split())))
+@pytest.mark.parametrize(
+    "page", [page_parameter(page) for page in sorted(QUICK_STARTS, key=lambda page: len(installation(page).split()))]
+)
 def test_quick_start(page: str, clone: Clone, build_caches: dict[str, str], tmp_path: Path) -> None:
     with reader_terminal(tmp_path, build_caches) as terminal:
         clone.install(installation(page), terminal)

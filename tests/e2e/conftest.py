@@ -9,13 +9,10 @@ from scripts.support.etcd import Etcd
 from scripts.support.programs import KUBECTL_VERSIONS
 from tests.support.e2e.kubectl import Kubectl
 from tests.support.e2e.server_pair import ServerPair, etcd_prefix
-from tests.support.programs import slow_unless_newest
 from tests.support.requirements import Requirement
 
-_VERSIONS = [pytest.param(each, marks=slow_unless_newest(each, KUBECTL_VERSIONS)) for each in KUBECTL_VERSIONS]
 
-
-@pytest.fixture(params=_VERSIONS or [None])
+@pytest.fixture(params=list(KUBECTL_VERSIONS) or [None])
 def kubectl(apiserver: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Kubectl:
     """Provide each installed version of kubectl."""
     if request.param is None:

@@ -43,7 +43,7 @@ OBJECTS_PER_WRITER: Final = 5
 MIGRATIONS: Final = "/apis/storagemigration.k8s.io/v1/storageversionmigrations"
 KEY_PREFIX: Final = "/registry/example.com/kites/default/"
 
-pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(600)]
+pytestmark = [needs_etcd, pytest.mark.timeout(600)]
 
 
 def migration() -> dict[str, Any]:

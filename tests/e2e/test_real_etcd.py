@@ -24,7 +24,7 @@ from scripts.support.waiting import TIMEOUT
 from tests.support.programs import needs_etcd
 from tests.support.requirements import Requirement
 
-pytestmark = [pytest.mark.slow, needs_etcd]
+pytestmark = needs_etcd
 needs_real_server = Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE)
 
 REJECTED = "crdkit writes to it only with --etcd-shared"

@@ -168,7 +168,9 @@ def crdkit(arguments: str, *objects: dict) -> str:
     return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
 
 
-@pytest.mark.parametrize("option", ["--showlocals", "--tb=native", "--tb=line", "--numprocesses=1"])
+@pytest.mark.parametrize(
+    "option", [pytest.param("--showlocals", marks=pytest.mark.safety), "--tb=native", "--tb=line", "--numprocesses=1"]
+)
 def test_pytest(option: str) -> None:
     Path("test_a.py").write_text(TESTS)
     files = "--crdkit-trace-file=../out/trace", "--junit-xml=../out/junit.xml", "--override-ini=junit_logging=all"

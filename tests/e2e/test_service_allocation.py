@@ -7,8 +7,6 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from scripts.support.etcd import Etcd
 from scripts.support.server_process import ServerProcess, server_process
 from scripts.support.waiting import eventually
@@ -16,7 +14,7 @@ from tests.support.connection import connected
 from tests.support.e2e.server_pair import CONNECTION_ERRORS
 from tests.support.programs import needs_etcd
 
-pytestmark = [pytest.mark.slow, needs_etcd]
+pytestmark = needs_etcd
 
 SERVICES = "/api/v1/namespaces/default/services"
 NODE_PORTS = range(30000, 30125)

@@ -32,7 +32,7 @@ from tests.support.e2e.server_pair import (
 )
 from tests.support.programs import needs_etcd
 
-pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(1800 if LONG_SOAK else 600)]
+pytestmark = [needs_etcd, pytest.mark.timeout(1800 if LONG_SOAK else 600)]
 
 
 # etcd outages

@@ -107,6 +107,7 @@ def test_the_replacement_for_kind_leaves_the_data_directory_as_it_was() -> None:
     assert [path.read_text() for path in Path().glob("kind*/*")] == [MINE]
 
 
+@pytest.mark.safety
 def test_a_database_of_another_program_is_not_used_as_a_store() -> None:
     Path("store").mkdir()
     with closing(sqlite3.connect("store/state.db")) as database:

@@ -80,7 +80,6 @@ def test_samples_are_recognized_without_their_crd(contents: list[list[Manifest]]
     assert [sample["kind"] for sample in load(files(*contents), ReadOptions()).steps[1].applied] == kinds
 
 
-@pytest.mark.slow
 def test_namespaces_are_created_before_the_run_and_foreign_owners_are_removed() -> None:
     owner = {"apiVersion": "v1", "kind": "Secret", "name": "a", "uid": "a"}
     sample = CART | {"metadata": {"name": "a", "namespace": "hall", "ownerReferences": [owner]}}
@@ -88,7 +87,6 @@ def test_namespaces_are_created_before_the_run_and_foreign_owners_are_removed() 
         assert follow(run, 0, 1) == {"Cart"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("script", [SCRIPT, ""], ids=["command", "exec"])
 def test_the_operator_can_create_crds_and_a_missing_one_is_named(script: str) -> None:
     with new_run(files([ADMINISTRATOR, MANAGER, MONITOR], [CART, SHOP]), script) as run:
@@ -97,7 +95,6 @@ def test_the_operator_can_create_crds_and_a_missing_one_is_named(script: str) ->
         assert follow(run, 1) >= {"Cart", "Shop"}
 
 
-@pytest.mark.slow
 def test_an_operator_that_is_down_after_a_fault_gets_time_to_create_its_crd() -> None:
     script = SCRIPT.replace("sleep 1", "kubectl create configmap once || sleep 4")
     with new_run(files([ADMINISTRATOR, MANAGER], [CART, SHOP]), script) as run:
@@ -110,7 +107,6 @@ def test_an_operator_that_is_down_after_a_fault_gets_time_to_create_its_crd() ->
         assert run.operator.has_met_fault
 
 
-@pytest.mark.slow
 def test_a_crash_does_not_hide_the_rejections_of_the_setup() -> None:
     paths = files([CRD, obj("Secret", "A"), obj("Secret", "B"), SHOP], [CART])
     with new_run(paths, "exit 1") as run, pytest.raises(Crashed, match=r'"A" is invalid.*\n.*"B" is invalid'):
@@ -118,7 +114,6 @@ def test_a_crash_does_not_hide_the_rejections_of_the_setup() -> None:
 
 
 @needs_helm
-@pytest.mark.slow
 def test_hooks_supply_the_secret_and_the_ca_bundle_of_an_operator_that_exits_once() -> None:
     *serving, configuration = operator()
     del configuration["metadata"]["annotations"]
@@ -141,7 +136,6 @@ def test_hooks_supply_the_secret_and_the_ca_bundle_of_an_operator_that_exits_onc
 
 
 @needs_helm
-@pytest.mark.slow
 def test_an_upgrade_applies_crds_before_an_operator_whose_chart_has_a_final_hook() -> None:
     write(chart("c", CRD, MANAGER, hook(job(), "post-install,post-upgrade")))
     with new_run(files([ADMINISTRATOR, MANAGER], [SHOP])) as run:
@@ -152,7 +146,6 @@ def test_an_upgrade_applies_crds_before_an_operator_whose_chart_has_a_final_hook
 
 
 @needs_helm
-@pytest.mark.slow
 def test_an_operator_before_a_chart_with_hooks_starts_with_the_run() -> None:
     write(chart("c", hook(job())))
     with new_run([*files([ADMINISTRATOR, MANAGER], [SHOP]), "c"]) as run:
@@ -160,7 +153,6 @@ def test_an_operator_before_a_chart_with_hooks_starts_with_the_run() -> None:
         assert follow(run, 0, 1) >= {"Deployment", "Job", "Shop"}
 
 
-@pytest.mark.slow
 def test_the_object_that_leads_to_a_crd_is_deleted_only_when_its_custom_resources_are_gone() -> None:
     held = CART | {"metadata": {"name": "a", "finalizers": ["example.com/slow"]}}
     with new_run(files([ADMINISTRATOR, MANAGER], [held, SHOP]), SCRIPT) as run:

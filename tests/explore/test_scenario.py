@@ -72,7 +72,6 @@ def test_several_scenarios_are_rejected(tmp_path: Path) -> None:
         load([str(path)] * 2, ReadOptions())
 
 
-@pytest.mark.slow
 def test_a_deletion_can_be_awaited(tmp_path: Path, apiserver: Server) -> None:
     (condition,) = read(tmp_path, "steps: [{wait: kite/a, for: delete}]").steps[0].conditions
     apiserver.apply([CRD, KITE])
@@ -81,7 +80,6 @@ def test_a_deletion_can_be_awaited(tmp_path: Path, apiserver: Server) -> None:
     assert condition.is_met(apiserver)
 
 
-@pytest.mark.slow
 def test_a_field_of_a_list_item_can_be_awaited(tmp_path: Path, apiserver: Server) -> None:
     (condition,) = read(tmp_path, "steps: [{wait: kite/a, for: 'metadata.finalizers[0]=a/b'}]").steps[0].conditions
     apiserver.apply([CRD, KITE])
@@ -90,7 +88,6 @@ def test_a_field_of_a_list_item_can_be_awaited(tmp_path: Path, apiserver: Server
     assert condition.is_met(apiserver)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("field", ["metadata.labels[example.com/tier]", "metadata.labels['example.com/tier']"])
 def test_a_label_with_a_dot_can_be_awaited(field: str, tmp_path: Path, apiserver: Server) -> None:
     (condition,) = read(tmp_path, f'steps: [{{wait: kite/a, for: "{field}=web"}}]').steps[0].conditions
@@ -105,7 +102,6 @@ def test_the_key_and_the_value_of_a_wait_can_have_an_equals_sign(tmp_path: Path)
     assert (condition.path, condition.value) == (("spec", "a=b"), "c=d")
 
 
-@pytest.mark.slow
 def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server) -> None:
     (tmp_path / "kite.yaml").write_text(KITE)
     steps = "- apply: kite.yaml\n- wait: kite/a\n  for: spec.lines=3\n- patch: kite/a\n  with: {spec: {lines: 3}}\n"

@@ -220,7 +220,6 @@ def test_tool_finds_its_files_from_an_empty_home(tmp_path, command, files, given
     assert_same_output(tmp_path, command, files, given)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("helm", [HELM_3, HELM_4])
 @pytest.mark.parametrize("given", [{}, {"XDG_CACHE_HOME": "/x"}], ids=["default", "xdg"])
 def test_helm_finds_its_files_from_an_empty_home(tmp_path, helm, given):

@@ -16,6 +16,7 @@ from crdkit.apiserver.resources.custom.resource import CustomResource
 from crdkit.testing.server import Server
 from scripts.support.crds import CRDS, MERGE
 from scripts.support.waiting import wait_until
+from tests.support.instances import track
 
 pytestmark = pytest.mark.slow
 
@@ -61,10 +62,10 @@ def numbered_crd(number: int) -> dict[str, Any]:
     }
 
 
-def count_live_objects(server: Server) -> Counter[str]:
+def count_live_objects(server: Server, alive: dict[str, set[int]]) -> Counter[str]:
     """Count the live per-CRD objects, index entries, queued keys and stored objects."""
     gc.collect()
-    counts = Counter(cls.__name__ for obj in gc.get_objects() for cls in TRACKED_TYPES if isinstance(obj, cls))
+    counts = Counter({name: len(instances) for name, instances in alive.items()})
     registry: Any = server._backend.server.registry
     counts["indexed"] = len(registry.crds.all()) + len(registry.crds._serving)
     counts["cleanups"] = sum(len(controller.queue) for controller in registry._crd_controllers.controllers)
@@ -102,15 +103,16 @@ def run_crd_lifecycle(server: Server, number: int) -> None:
     wait_until(lambda: server.request("GET", f"{CRDS}/{name}").code == 404)
 
 
-def test_deleted_crds_leak_nothing() -> None:
+def test_deleted_crds_leak_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+    alive = {cls.__name__: track(monkeypatch, cls) for cls in TRACKED_TYPES}
     with Server(tls=False) as server:
         run_crd_lifecycle(server, 0)
         server.request("GET", "/openapi/v2")
-        before = count_live_objects(server)
+        before = count_live_objects(server, alive)
         for number in range(1, COUNT + 1):
             run_crd_lifecycle(server, number)
         server.request("GET", "/openapi/v2")
-        after = count_live_objects(server)
+        after = count_live_objects(server, alive)
         collector: Any = next(
             item
             for item in server._backend.server._controllers.controllers

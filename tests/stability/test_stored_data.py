@@ -86,7 +86,7 @@ def test_sqlite_store_is_served_and_backed_up(sample: str, tmp_path: Path) -> No
     assert_serves(sample, tmp_path)
 
 
-@pytest.mark.slow
+@pytest.mark.safety
 def test_backup_is_restored(tmp_path: Path) -> None:
     backup = load("etcd-2.backup", tmp_path / "backup")
     content = backup.read_bytes()
@@ -96,7 +96,6 @@ def test_backup_is_restored(tmp_path: Path) -> None:
     assert_serves("etcd-2", tmp_path)
 
 
-@pytest.mark.slow
 @needs_etcd
 def test_etcd_store_is_served_and_backed_up(etcd: Etcd, tmp_path: Path) -> None:
     pairs = {pair["key"]: pair["value"] for pair in json_lines("etcd-2.jsonl")}
@@ -152,7 +151,6 @@ def test_newer_database_is_rejected(
     assert [file.read_bytes() for file in files] == before
 
 
-@pytest.mark.slow
 @needs_etcd
 def test_newer_etcd_store_is_rejected(etcd: Etcd, tmp_path: Path) -> None:
     async def revision() -> int:

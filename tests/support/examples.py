@@ -8,10 +8,15 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, NamedTuple
 
+import platformdirs
+import pytest
+
 from scripts.support import ROOT
 from tests.support.requirements import Requirement
 
 GENERATED: Final = shutil.ignore_patterns("__pycache__", "target")
+_CACHE: Final = platformdirs.user_cache_path("crdkit-tests")
+"""It is outside the checkout, so that a new clone does not compile the same crates again."""
 _BUILD_SECONDS: Final = 3600
 """The limit for a build that hangs. From empty caches, Go needs about ten minutes of CPU time."""
 
@@ -36,6 +41,11 @@ EXAMPLES: Final[Mapping[str, Example]] = {
 """The examples, by the program that builds them."""
 
 
+def needs(program: str) -> pytest.MarkDecorator:
+    """Return the mark for a test that builds a program's example."""
+    return EXAMPLES[program].requirement.skip_unless(os.name == "posix" and shutil.which(program))
+
+
 def cache_variables(program: str) -> dict[str, str]:
     """Return the variables that let a build tool use the caches of `build`, even with another home directory."""
     if program == "go":
@@ -44,7 +54,7 @@ def cache_variables(program: str) -> dict[str, str]:
         return {
             "CARGO_HOME": os.getenv("CARGO_HOME") or str(Path.home() / ".cargo"),
             "RUSTUP_HOME": os.getenv("RUSTUP_HOME") or str(Path.home() / ".rustup"),
-            "CARGO_TARGET_DIR": str(ROOT / "build/cargo"),
+            "CARGO_TARGET_DIR": str(_CACHE / "cargo"),
         }
     return {}  # Java does not read the variable HOME.
 
@@ -52,17 +62,15 @@ def cache_variables(program: str) -> dict[str, str]:
 def build(program: str, directory: Path) -> Path:
     """Build a copy of a program's example in ``directory``, and return its path. This fills the program's caches.
 
-    The test is skipped if the program is not installed. It fails if a dependency cannot be downloaded.
+    The test must have the mark from `needs`. It fails if a dependency cannot be downloaded.
     """
     example = EXAMPLES[program]
-    if os.name != "posix" or not shutil.which(program):
-        example.requirement.skip()
     import fcntl
 
     copy = Path(shutil.copytree(ROOT / "examples" / example.directory, directory / example.directory, ignore=GENERATED))
     environment = os.environ | cache_variables(program)
-    (ROOT / "build").mkdir(exist_ok=True)
-    with (ROOT / f"build/{program}.lock").open("w") as lock:
+    _CACHE.mkdir(parents=True, exist_ok=True)
+    with (_CACHE / f"{program}.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # Another worker would compile the same libraries again.
         subprocess.run(example.command.split(), cwd=copy, env=environment, check=True, timeout=_BUILD_SECONDS)
     return copy

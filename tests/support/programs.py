@@ -2,7 +2,6 @@
 
 import shutil
 import subprocess
-from pathlib import Path
 from typing import Final
 
 import pytest
@@ -29,11 +28,6 @@ needs_flux = Requirement.FLUX.skip_unless(shutil.which("flux"))
 needs_helm = Requirement.HELM.skip_unless(version_of("helm", "version", "--short") >= OLDEST_HELM)
 
 
-def slow_unless_newest(version: str, installed: dict[str, Path]) -> list[pytest.MarkDecorator]:
-    """Return the marks that make ``make test`` use only the newest version of a program."""
-    return [pytest.mark.slow] if version in list(installed)[:-1] else []
-
-
 def require_user_namespaces() -> None:
     """Skip the test unless this machine lets a user create namespaces."""
     if subprocess.call("unshare -Urnm mount -t tmpfs none /mnt", shell=True):
@@ -41,7 +35,7 @@ def require_user_namespaces() -> None:
 
 
 def _helm_parameter(major: str) -> object:
-    marks = [Requirement.HELM.skip_unless(major in HELM_VERSIONS), *slow_unless_newest(major, HELM_VERSIONS)]
+    marks = Requirement.HELM.skip_unless(major in HELM_VERSIONS)
     return pytest.param(HELM_VERSIONS.get(major), id=f"helm-{major}", marks=marks)
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from scripts.support import ROOT
-from tests.support.examples import GENERATED
+from tests.support.examples import EXAMPLES, GENERATED, needs
 from tests.support.pages import PAGES, Block, code_blocks
 from tests.support.programs import require_user_namespaces
 from tests.support.requirements import Requirement
@@ -33,6 +33,11 @@ def programs_of(page: str) -> set[str]:
     """Return the programs that the commands of a page run, and that a machine may lack."""
     commands = "".join(block.source for block in runnable_blocks(page) if not block.filename)
     return set(re.findall(r"\b(cargo|flux|go|helm|kubectl|mvn) ", commands))
+
+
+def page_parameter(page: str) -> object:
+    """Return a page as the parameter of a test, with the marks for the examples that it builds."""
+    return pytest.param(page, marks=[needs(program) for program in sorted(programs_of(page) & EXAMPLES.keys())])
 
 
 def reader_terminal(directory: Path, variables: Mapping[str, str]) -> AbstractContextManager[Terminal]:

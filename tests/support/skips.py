@@ -75,7 +75,7 @@ class Results:
         return sorted(REQUIRED_IN_CI & self._skipped.keys())
 
     def pytest_unconfigure(self) -> None:
-        if line := summary(self._skipped, has_left_out_slow=self._config.getoption("markexpr") == "not slow"):
+        if line := summary(self._skipped, has_left_out_slow=self._config.getoption("markexpr").startswith("not slow")):
             print(line)
         if unmet := self._unmet():
             print(f"Failed, because --require-programs is set and this machine lacks {', '.join(unmet)}.")

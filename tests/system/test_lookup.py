@@ -78,7 +78,6 @@ def test_closed_directory_is_no_match_of_a_pattern(tmp_path, crdkit):
     assert "*/typo.yaml does not exist" in crdkit("validate", "a.yaml", "*/typo.yaml", "--exclude", "locked").stderr
 
 
-@pytest.mark.slow
 @Requirement.HELM.skip_unless(shutil.which("helm"))
 @pytest.mark.parametrize("options", [[], ["--helm-values", "*/values.yaml"]])
 def test_chart_does_not_lose_files(tmp_path, crdkit, options):

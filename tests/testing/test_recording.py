@@ -64,7 +64,6 @@ def test_detects_a_hot_loop(server: Server, http: httpx2.Client) -> None:
     server.wait_until_idle(0.05)
 
 
-@pytest.mark.slow
 def test_detects_a_loop_that_is_slower_than_the_quiet_time(
     server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -75,7 +74,6 @@ def test_detects_a_loop_that_is_slower_than_the_quiet_time(
             server.wait_until_idle(0.05)
 
 
-@pytest.mark.slow
 def test_a_given_timeout_ends_the_wait_for_a_loop(server: Server, http: httpx2.Client) -> None:
     for pause in (0, 0.3, 0.3):
         time.sleep(pause)

@@ -14,6 +14,7 @@ from crdkit.apiserver.http import listener, protocol
 from crdkit.testing.server import Server
 from scripts.support.waiting import wait_until
 from tests.support.apiserver.client import Client
+from tests.support.instances import track
 
 pytestmark = pytest.mark.slow
 
@@ -46,13 +47,15 @@ def test_long_url_returns_414(client: Client) -> None:
     assert client.file.readline() == b"HTTP/1.1 414 Request URI Too Long\r\n"
 
 
-def test_rejected_request_is_freed_without_a_garbage_collection(client: Client) -> None:
-    gc.collect()
+def test_rejected_request_is_freed_without_a_garbage_collection(
+    client: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    errors = track(monkeypatch, protocol._ProtocolError)
     gc.disable()
     try:
         client.request("GET /" + "x" * 66_000)
         assert client.read_head()[0] == 414
-        wait_until(lambda: not any(isinstance(each, protocol._ProtocolError) for each in gc.get_objects()))
+        wait_until(lambda: not errors)
     finally:
         gc.enable()
 

@@ -16,7 +16,7 @@ from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, kiln_crd
 from tests.support.programs import needs_etcd
 
-pytestmark = [pytest.mark.slow, needs_etcd]
+pytestmark = needs_etcd
 
 NAMESPACES = ("", "v1", "namespaces")
 

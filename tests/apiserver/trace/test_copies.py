@@ -21,6 +21,7 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat import json as go_json
 from crdkit.apiserver.trace.secrets import PLACEHOLDER, SecretValues
 from crdkit.explore.verdicts.differences import contrast
+from tests.support.instances import track
 
 ALPHANUMERIC: Final = string.ascii_letters + string.digits
 ALPHABETS: Final = (
@@ -96,7 +97,7 @@ def survivors(copy: str, hidden: str, frame: str) -> list[str]:
     return sorted(triple for triple in triples if triple.isalnum() and triple in hidden and triple not in frame)
 
 
-@pytest.mark.slow
+@pytest.mark.safety
 @pytest.mark.parametrize("container", CONTAINERS)
 @pytest.mark.parametrize("seed", range(3))
 def test_no_generated_password_survives(container: str, seed: int) -> None:
@@ -214,7 +215,7 @@ def test_the_last_lines_of_a_file_and_of_an_unknown_key_are_hidden() -> None:
     assert starred(known(), f"| {line}\n| Dtu9\n| -----END PRIVATE KEY-----\npanic") == "| •\npanic"
 
 
-@pytest.mark.slow
+@pytest.mark.safety
 def test_each_of_many_similar_files_is_hidden_whole() -> None:
     files = [CONFIGURATION.replace("100", f"tenant{number}") for number in range(300)]
     values = known(*files)
@@ -243,17 +244,13 @@ def test_a_repetitive_text_does_not_stop_the_search(value: str, unit: str) -> No
     assert starred(known(value, "rose-tulip9"), unit * 20_000 + " then rose-tulip9").endswith("then •")
 
 
-def compiled_patterns() -> int:
-    gc.collect()
-    return sum(isinstance(item, re2._Regexp) for item in gc.get_objects())
-
-
-def test_the_patterns_for_forgotten_values_are_freed() -> None:
+def test_the_patterns_for_forgotten_values_are_freed(monkeypatch: pytest.MonkeyPatch) -> None:
     values = known("rose-tulip9")
-    before = compiled_patterns()
+    patterns = track(monkeypatch, re2._Regexp)
     for number in range(20):
         values.add_secret({"stringData": {"key": f"rose-tulip{number}"}})
         assert starred(values, f"rose-tulip{number}") == "•"
         values.mark()
         values.forget_earlier()
-    assert compiled_patterns() <= before + 1  # That for the signs of tokens and keys stays.
+    gc.collect()
+    assert len(patterns) <= 1  # That for the signs of tokens and keys stays.

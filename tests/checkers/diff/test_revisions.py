@@ -13,7 +13,7 @@ from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
 __all__ = ["project"]
-pytestmark = [pytest.mark.slow, needs_kustomize]
+pytestmark = needs_kustomize
 GADGETS = {"gadgets.yaml": manifest(plural="gadgets")}
 BUILDS = [
     pytest.param(

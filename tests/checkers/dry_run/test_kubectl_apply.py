@@ -106,7 +106,6 @@ def create(server: Server, value: dict[str, Any] | None) -> None:
         assert server.request("POST", server._resolve(value["kind"]).path("default"), value).code == 201
 
 
-@pytest.mark.slow
 @needs_kubectl
 @each_case
 def test_real_kubectl(case: Case, apiserver: Server, tmp_path: Path) -> None:
@@ -116,7 +115,6 @@ def test_real_kubectl(case: Case, apiserver: Server, tmp_path: Path) -> None:
     assert field(apiserver.get(case.manifests[0]["kind"], "a"), case.path) == case.expected
 
 
-@pytest.mark.slow
 @each_case
 def test_fixture(case: Case, apiserver: Server) -> None:
     create(apiserver, case.existing)
@@ -138,7 +136,6 @@ async def test_commands(case: Case, *, annotates: bool) -> None:
     assert (result.message, result.unknown_fields, field(result.object, case.path)) == ("", [], case.expected)
 
 
-@pytest.mark.slow
 def test_fixture_removes_the_fields_that_kubectl_recorded(apiserver: Server) -> None:
     create(apiserver, kubectl_apply.annotated(config_map("a", a="b"), "default"))
     assert apiserver.apply(config_map("a", c="d"))[0]["data"] == {"c": "d"}

@@ -14,7 +14,6 @@ from tests.support.checkers.repository import commit, config_map, load, names, o
 from tests.support.programs import needs_helm, needs_kustomize
 
 
-@pytest.mark.slow
 @needs_helm
 @needs_kustomize
 def test_a_chart_that_kustomize_renders_depends_on_the_kubernetes_version() -> None:
@@ -24,7 +23,6 @@ def test_a_chart_that_kustomize_renders_depends_on_the_kubernetes_version() -> N
     assert load("kustomization.yaml").depends_on_version
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_file_that_a_renderer_reads_is_used_even_if_it_is_not_yaml() -> None:
     write(
@@ -65,7 +63,6 @@ def test_report_gets_the_files_and_warnings() -> None:
     )
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_revision_has_the_names_of_git_and_the_overlays_of_the_working_tree(monkeypatch: pytest.MonkeyPatch) -> None:
     write(

@@ -7,14 +7,12 @@ from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.manifests.parse.documents import Document
 from scripts.dry_run.spellings import spellings
 from tests.support.programs import needs_kubectl
 
-pytestmark = [pytest.mark.slow, needs_kubectl]
+pytestmark = needs_kubectl
 
 
 def read_by_kubectl(directory: Path) -> dict[str, list[Any] | None]:

@@ -107,7 +107,7 @@ async def test_proxy_url(cluster, connect, tmp_path, scheme):
             await reaches_server(connect(settings=settings))
 
 
-@pytest.mark.slow
+@pytest.mark.safety
 async def test_certificate_of_an_https_proxy_is_verified(cluster, connect, tmp_path):
     new_authority(tmp_path / "proxy")
     async with proxy("https", cluster, tmp_path / "proxy") as (url, hosts):

@@ -110,7 +110,6 @@ def test_search_gives_up(spec):
         sample(load(spec))
 
 
-@pytest.mark.slow
 @Requirement.MODULE_DATA.skip_unless(GATEWAY_API.is_dir())
 @pytest.mark.parametrize("plural", ["gateways", "httproutes"])
 def test_gateway_api(plural):

@@ -16,7 +16,7 @@ from tests.support.checkers.sandbox import needs_sandbox
 from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
-pytestmark = [pytest.mark.slow, needs_kustomize, needs_links]
+pytestmark = [needs_kustomize, needs_links]
 ADVICE = "use --sandbox=off"
 SERVICE = obj("Service", "a", spec={"type": "ClusterIP", "ports": [{"port": 80}]})
 PRINTS_FILE = block(SERVICE).replace("ClusterIP", "{{ .Files.Get `link` }}")

@@ -27,7 +27,7 @@ from tests.support.checkers.hooks import (
 from tests.support.checkers.repository import commit, obj, stream, write
 from tests.support.programs import needs_helm
 
-pytestmark = [pytest.mark.slow, needs_helm]
+pytestmark = needs_helm
 
 
 def findings(*against: str, **reading: Any) -> list[str]:

@@ -76,7 +76,6 @@ def test_crds_come_from_a_revision() -> None:
     assert find("old:crds") == [("old:crds/a.yaml", False)]
 
 
-@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(("render", "expected"), [(True, []), (False, ["error: spec.replicas"])])
 def test_rendered_crd_comes_before_its_file(expected: list[str], *, render: bool) -> None:

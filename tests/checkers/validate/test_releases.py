@@ -20,7 +20,7 @@ from tests.support.cli.commands import crdkit, validate
 from tests.support.programs import HELM_3, HELM_4, needs_kubectl
 
 __all__ = ["each_helm"]
-pytestmark = [pytest.mark.slow, needs_kubectl]
+pytestmark = needs_kubectl
 
 Manifest = dict[str, Any]
 SCALE = "scale deployment a --replicas=2"

@@ -14,6 +14,7 @@ from pathlib import Path
 import psutil
 import pytest
 
+from scripts.support.waiting import wait_until
 from tests.support.checkers.conversions import SIZE, by_spec, crd_with
 from tests.support.checkers.widgets import array, integer, mapping, string, struct, widget
 from tests.support.cli.diff import run, write
@@ -129,24 +130,21 @@ def finish(arguments, setup=""):
 
 
 def run_bounded(arguments):
-    """Run crdkit in this process with 2 GiB of additional memory, and check afterwards that it ended in time."""
+    """Run crdkit in this process with 2 GiB of additional memory, and check its CPU time afterwards."""
     limits = resource.getrlimit(resource.RLIMIT_DATA)
     if sys.platform == "linux":
         resource.setrlimit(resource.RLIMIT_DATA, (psutil.Process().memory_info().data + 2**31, limits[1]))
-    deadline = time.monotonic() + TIMEOUT
+    limit = time.process_time() + TIMEOUT
     try:
         result = run(arguments)
     finally:
         resource.setrlimit(resource.RLIMIT_DATA, limits)
-    assert time.monotonic() < deadline
+    assert time.process_time() < limit
     return result
 
 
 def wait_until_started():
-    deadline = time.monotonic() + TIMEOUT
-    while not Path("started").exists():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
+    wait_until(Path("started").exists)
 
 
 def interrupt(process, send=os.killpg):

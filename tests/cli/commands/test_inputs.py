@@ -78,7 +78,6 @@ def test_kind_without_full_validation_is_reported() -> None:
     }
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_manifests_that_a_kustomization_leaves_out_are_checked() -> None:
     write(
@@ -97,7 +96,6 @@ def test_manifests_that_a_kustomization_leaves_out_are_checked() -> None:
     assert report["reasons"] == {"more.yaml": "probably not deployed: no kustomization lists the file"}
 
 
-@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(
     "command",
@@ -109,7 +107,6 @@ def test_commands_read_the_kubebuilder_layout(command: str) -> None:
     assert result.exit_code == 0, result.output
 
 
-@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize("kustomized", [True, False])
 @pytest.mark.parametrize(("strict", "lax"), [("a", "b"), ("b", "a")])
@@ -120,7 +117,6 @@ def test_each_overlay_is_its_own_cluster(strict: str, lax: str, *, kustomized: b
     assert [finding["file"] for finding in validate(".")["findings"]] == [f"{strict}/pod.yaml"]
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_overlays_share_crds_but_not_namespaces() -> None:
     write(
@@ -137,7 +133,6 @@ def test_overlays_share_crds_but_not_namespaces() -> None:
     assert sorted(validate(".")["errors"]) == ["b/pod.yaml", "b/tab.yaml"]
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_kustomize_options() -> None:
     write({"prod/kustomization.yaml": {"resources": ["../shared/a.yaml"]}, "shared/a.yaml": obj("ConfigMap", "A")})
@@ -147,7 +142,6 @@ def test_kustomize_options() -> None:
     assert validate("prod", "--no-config")["errors"] == ["prod/kustomization.yaml"]
 
 
-@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(
     "reference",
@@ -166,7 +160,6 @@ def test_kustomization_that_needs_the_network_is_not_built(reference: dict[str, 
     assert report["reasons"]["prod/kustomization.yaml"].startswith("not downloaded")
 
 
-@pytest.mark.slow
 @needs_helm
 def test_chart_sees_the_apis_of_the_cluster() -> None:
     guarded = '{{ if .Capabilities.APIVersions.Has "NAME" }}\nOBJECT\n{{ end }}'.replace
@@ -181,7 +174,6 @@ def test_chart_sees_the_apis_of_the_cluster() -> None:
     assert report["reasons"] == {"chart/templates/none.yaml": "no objects: not known to render with these values"}
 
 
-@pytest.mark.slow
 @needs_helm
 def test_chart_is_rendered_with_each_value_file(apiserver: Server) -> None:
     template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: {{ required `a name` .Values.name }} }"
@@ -199,7 +191,6 @@ def test_chart_is_rendered_with_each_value_file(apiserver: Server) -> None:
         apiserver.apply("chart", options={"helm-values": []})
 
 
-@pytest.mark.slow
 @needs_helm
 def test_chart_is_checked_without_its_missing_dependencies() -> None:
     chart = CHART["chart/Chart.yaml"] | {"dependencies": [{"name": "db", "version": "1.0.0"}]}
@@ -210,7 +201,6 @@ def test_chart_is_checked_without_its_missing_dependencies() -> None:
     assert any("the dependency db" in finding["message"] for finding in report["findings"])
 
 
-@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize("source", ["old", "old:.", "old:prod"])
 def test_against_a_revision_compares_each_overlay_with_itself(source: str) -> None:
@@ -351,7 +341,6 @@ def test_output_does_not_depend_on_the_number_of_processes() -> None:
     assert b'tests="703" failures="71"' in one
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_baseline_does_not_depend_on_paths_or_lines() -> None:
     write({"k/good/kustomization.yaml": {"resources": ["a.yaml"]}, "k/good/a.yaml": obj("ConfigMap", "A")})
@@ -370,7 +359,6 @@ def test_garbage_collection_is_on_after_reading() -> None:
     assert (crdkit("validate", "gone.yaml").exit_code, gc.isenabled()) == (2, True)
 
 
-@pytest.mark.slow
 @needs_helm
 @pytest.mark.skipif(os.name != "posix", reason="needs /dev/fd")
 def test_a_pipe_beside_a_chart_is_checked_for_every_version() -> None:
@@ -385,7 +373,6 @@ def test_a_pipe_beside_a_chart_is_checked_for_every_version() -> None:
     assert "(Kubernetes 1.33)" not in result.stdout
 
 
-@pytest.mark.slow
 @needs_helm
 @pytest.mark.skipif(os.name != "posix", reason="needs /dev/fd")
 @pytest.mark.parametrize("option", ["--helm-values=", "--helm-values=values.yaml,", "--helm-option=--values="])
@@ -409,7 +396,6 @@ def test_helm_values_in_a_pipe_reach_every_rendering(option: str) -> None:
     assert found == [("default/piped-33", "type")] * 2 + [("default/piped-34", "type")] * 2
 
 
-@pytest.mark.slow
 @needs_helm
 @pytest.mark.parametrize("arguments", [["-"], ["--against", "-"]])
 def test_a_chart_beside_a_pipe_is_rendered_for_every_version(arguments: list[str]) -> None:

@@ -14,7 +14,7 @@ from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
 __all__ = ["project"]
-pytestmark = [needs_helm, needs_kustomize, pytest.mark.slow]
+pytestmark = [needs_helm, needs_kustomize]
 SETTINGS = config_map("settings")
 
 

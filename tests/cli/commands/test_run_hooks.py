@@ -15,7 +15,7 @@ from tests.support.programs import needs_helm, needs_kubectl, require_user_names
 from tests.support.simulation.programs import ADMINISTRATOR, CHECKED, FOREVER, WEBHOOK, operator, shell, workload
 from tests.support.testing.crd_creator import MONITOR, SCRIPT, SHOP
 
-pytestmark = [pytest.mark.slow, needs_helm, needs_kubectl]
+pytestmark = [needs_helm, needs_kubectl]
 PROGRAMS = ("--exec=shell:*=sh -c", f"--exec=webhook:*={WEBHOOK}")
 READS_SECRET = {"envFrom": [{"secretRef": {"name": "made"}}]}
 

@@ -26,7 +26,7 @@ from tests.support.simulation.programs import (
     shell,
 )
 
-pytestmark = [pytest.mark.slow, needs_kubectl]
+pytestmark = needs_kubectl
 CRDKIT = (sys.executable, "-m", "crdkit")
 FORBID = 'echo 0 > /proc/sys/user/max_user_namespaces; exec setpriv --bounding-set=-all --inh-caps=-all "$@"'
 WITHOUT_NAMESPACES = ("unshare", "-Ur", "sh", "-c", FORBID, "sh")

@@ -65,7 +65,6 @@ def test_configuration_file():
     assert "write-baseline" not in keys["lint"]["properties"]
 
 
-@pytest.mark.slow
 @Requirement.LANGUAGE_SERVER.skip_unless(shutil.which("yaml-language-server"))
 def test_language_server_agrees_with_crdkit():
     values = {

@@ -106,7 +106,6 @@ def test_diff_does_not_take_the_crd_of_a_failed_release_for_new() -> None:
 
 @needs_bash
 @needs_flux
-@pytest.mark.slow
 def test_the_output_of_flux_build() -> None:
     secret = pull_secret(CIPHERTEXT) | {"sops": {"mac": CIPHERTEXT}}
     source = {"kind": "GitRepository", "name": "flux-system"}

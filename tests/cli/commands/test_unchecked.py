@@ -187,7 +187,6 @@ def test_reason_applies_only_where_it_should(reason: Reason, detail: str) -> Non
     assert not applies(reason, detail, *arguments, *flags)
 
 
-@pytest.mark.slow
 @needs_helm
 def test_a_chart_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
     write(chart())

@@ -89,7 +89,6 @@ def test_findings_name_their_versions_unless_they_apply_to_all() -> None:
     assert result.stdout.endswith('in version "resource.k8s.io/v1" (Kubernetes 1.33)\n')
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_only_top_level_kustomizations_are_rendered() -> None:
     write(KUSTOMIZE)
@@ -103,7 +102,6 @@ def test_only_top_level_kustomizations_are_rendered() -> None:
     assert "cycle detected" in crdkit("validate", "app").stdout
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_each_cycle_of_kustomizations_is_reported_once() -> None:
     resources = {"base": [], "m": ["../n"], "n": ["../m", "../base"], "x": ["../y"], "y": ["../x"]}

@@ -44,7 +44,7 @@ def test_data_needs_a_session(viewer, session, path) -> None:
         assert viewer.http.get(path, headers=headers).status_code == 401
 
 
-@pytest.mark.slow
+@pytest.mark.safety
 def test_only_an_unused_link_signs_in(viewer, session) -> None:
     for headers in (None, bearer("owner"), bearer(viewer.code), session):
         assert viewer.http.post("/console/session", headers=headers).status_code == 401

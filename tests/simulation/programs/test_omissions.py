@@ -80,7 +80,6 @@ def test_network_policy(selector: Object, expected: list[gaps.Gap]) -> None:
     assert list(gaps_of(pod(shell("")), [], policies, Isolation())) == expected
 
 
-@pytest.mark.slow
 def test_each_gap_is_reported_once_even_if_it_comes_later(cluster: Server) -> None:
     cluster.apply([pod(shell(FOREVER), name) for name in "ab"])
     cluster.simulation.advance(0)

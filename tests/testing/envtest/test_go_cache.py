@@ -11,7 +11,6 @@ import pytest
 from crdkit.testing.envtest import go_cache
 from crdkit.testing.envtest.project import find_project
 from tests.support import examples
-from tests.support.requirements import Requirement
 
 FILES = {
     "go.mod": "module example.com/m\n\ngo 1.24\n",
@@ -90,8 +89,6 @@ def test_nothing_is_cached_for_another_language_or_for_an_output(project: Path) 
 @pytest.fixture
 def crdkit(project: Path):
     """Return a function that runs the Go tests under a command, and returns the status and the cached packages."""
-    if not shutil.which("go"):
-        Requirement.GO.skip()
     variables = os.environ | examples.cache_variables("go") | {"XDG_CACHE_HOME": str(project.parent / "cache")}
 
     def run(arguments: str) -> tuple[int, list[str]]:
@@ -104,7 +101,7 @@ def crdkit(project: Path):
     return run
 
 
-@pytest.mark.slow
+@examples.needs("go")
 def test_envtest_replays_only_its_own_results_for_the_same_inputs(crdkit, project: Path) -> None:
     assert crdkit("")[0] == 0
     assert [crdkit("envtest") for _ in range(2)] == [(0, []), (0, ["pure", "suite"])]
@@ -115,13 +112,13 @@ def test_envtest_replays_only_its_own_results_for_the_same_inputs(crdkit, projec
     assert crdkit("envtest") == (1, [])
 
 
-@pytest.mark.slow
+@examples.needs("go")
 def test_a_run_without_a_server_is_replayed_only_if_that_is_allowed(crdkit, project: Path) -> None:
     shutil.rmtree(project / "suite")
     assert [crdkit("envtest --allow-unused") for _ in range(2)] == [(0, []), (0, ["pure"])]
     assert [crdkit("envtest") for _ in range(2)] == [(1, [])] * 2
 
 
-@pytest.mark.slow
+@examples.needs("go")
 def test_run_replays_nothing(crdkit) -> None:
     assert [crdkit("run") for _ in range(2)] == [(0, [])] * 2

@@ -105,7 +105,7 @@ async def test_dependents_are_deleted_with_their_owner(cluster: Cluster) -> None
 
 @pytest.mark.slow
 @pytest.mark.parametrize("policy", ["Background", "Foreground"])
-async def test_dependents_outlive_their_owner_by_the_delay(cluster: Cluster, policy: str) -> None:
+async def test_dependents_outlive_their_owner_by_the_delay(cluster: Cluster, policy: str, sleeps: list[float]) -> None:
     await cluster.collector.stop()
     cluster.collector = GarbageCollector(cluster.api.registry, delay=0.5)
     await cluster.collector.start()
@@ -120,7 +120,7 @@ async def test_dependents_outlive_their_owner_by_the_delay(cluster: Cluster, pol
         await asyncio.sleep(0.01)
     assert time.monotonic() - start >= 0.5
     assert await cluster.remaining() == []
-    assert time.monotonic() - start < 5 * 0.5  # The workers do not wait once for each dependent.
+    assert sum(0.4 < seconds <= 0.5 for seconds in sleeps) < 4 * GarbageCollector.workers  # not one for each
     assert cluster.collector._due == {}
     await cluster.collector.stop()
 

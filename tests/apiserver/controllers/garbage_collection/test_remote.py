@@ -157,7 +157,7 @@ def test_orphaning_waits_for_the_first_list(server, extension) -> None:
     assert methods[0] == "PATCH"
 
 
-def test_the_waits_of_many_deletions_do_not_add_up(server, extension, monkeypatch) -> None:
+def test_the_waits_of_many_deletions_do_not_add_up(server, extension, monkeypatch, sleeps) -> None:
     monkeypatch.setattr(remote, "_EVENT_SECONDS", 1)
     extension.routes[ALL_KITES] = list_without_events
     register(server, extension)
@@ -167,4 +167,5 @@ def test_the_waits_of_many_deletions_do_not_add_up(server, extension, monkeypatc
     start = time.monotonic()
     server.request("DELETE", "/api/v1/namespaces/default/secrets?propagationPolicy=Foreground")
     wait_until(lambda: not server.list("Secret"))
-    assert 1 <= time.monotonic() - start < rounds
+    assert time.monotonic() - start >= 1
+    assert sum(0.9 < seconds <= 1 for seconds in sleeps) < rounds * collector.GarbageCollector.workers / 2

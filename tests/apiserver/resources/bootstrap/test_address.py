@@ -1,13 +1,10 @@
 """The endpoints of the Service default/kubernetes."""
 
-import pytest
-
 from crdkit.apiserver.resources.bootstrap.address import publish_address
 from crdkit.testing import Server
 from tests.support.apiserver.registry import Api
 
 
-@pytest.mark.slow
 def test_endpoints_hold_the_address_of_the_server(apiserver: Server) -> None:
     port = int(apiserver.url.rpartition(":")[2])
     ports = [{"name": "https", "port": port, "protocol": "TCP"}]

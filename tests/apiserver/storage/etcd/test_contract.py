@@ -22,7 +22,7 @@ from tests.support.programs import needs_etcd
 from tests.support.storage.contract import *  # noqa: F403 (the tests themselves)
 from tests.support.storage.contract import changes_of, fill, take
 
-pytestmark = [pytest.mark.slow, needs_etcd]
+pytestmark = needs_etcd
 
 
 @pytest.fixture

@@ -22,7 +22,7 @@ from scripts.support.etcd import Etcd, running
 from tests.support.programs import needs_etcd
 from tests.support.storage.contract import changes_of, take
 
-pytestmark = [pytest.mark.slow, needs_etcd]
+pytestmark = needs_etcd
 
 _numbers = itertools.count()
 

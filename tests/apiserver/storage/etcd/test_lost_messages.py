@@ -60,7 +60,6 @@ def write(driver: EtcdDriver, value: bytes | None, expected: Revision) -> Corout
     return driver.delete(KEY, expected=expected) if value is None else driver.put(KEY, value, expected=expected)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("before", "after"),
     [(None, b"1"), (b"0", b"1"), (b"lock", b"lock"), (b"0", None)],
@@ -77,7 +76,6 @@ async def test_equal_write_by_another_server_is_not_our_success(
         await ours
 
 
-@pytest.mark.slow
 async def test_committed_update_is_not_a_conflict(network: Network) -> None:
     base = await write(network.theirs, b"0", ABSENT)
     ours = await network.lose(write(network.ours, b"1", base), response=True)
@@ -126,7 +124,6 @@ async def test_write_that_could_not_be_sent_has_a_known_outcome(network: Network
         await write(network.ours, b"0", ABSENT)
 
 
-@pytest.mark.slow
 async def test_watch_leaves_a_silent_member_with_the_calls(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
     cache = Cache(network.ours)
     await cache.start()

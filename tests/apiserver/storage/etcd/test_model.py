@@ -9,7 +9,7 @@ from scripts.support.etcd import Etcd
 from tests.support.programs import needs_etcd
 from tests.support.storage.model import StoreMachine
 
-pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(600)]
+pytestmark = [needs_etcd, pytest.mark.timeout(600)]
 
 
 class EtcdMachine(StoreMachine):

@@ -15,7 +15,7 @@ from scripts.support.waiting import TIMEOUT
 from tests.support.programs import needs_etcd
 from tests.support.storage.etcd_certificates import write_certificates
 
-pytestmark = [pytest.mark.slow, needs_etcd]
+pytestmark = needs_etcd
 
 
 async def test_mutual_tls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

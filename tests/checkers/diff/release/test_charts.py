@@ -10,7 +10,7 @@ from tests.support.checkers.widgets import integer, manifest, struct, version
 from tests.support.cli.diff import run
 from tests.support.programs import needs_helm
 
-pytestmark = [pytest.mark.slow, needs_helm]
+pytestmark = needs_helm
 CRD = manifest()
 CHANGED = manifest(version(struct({"a": integer()})))
 LOOKUP = 'lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" ""'

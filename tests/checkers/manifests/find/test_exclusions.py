@@ -63,7 +63,6 @@ def test_directories_above_the_working_directory_do_not_match(monkeypatch: pytes
     assert names(exclude=("test",), exclude_named=True) == ["a"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", ["tests/testdata/a.yaml", "tests/testdata", "tests/testdata/*.yaml"])
 def test_configuration_file_does_not_exclude_what_is_named(path: str, apiserver: Server) -> None:
     write({".crdkit.yaml": "exclude: [testdata, tests/testdata/*, b.yaml]", "tests/testdata/a.yaml": config_map("a")})

@@ -74,7 +74,6 @@ def runs(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return commands
 
 
-@pytest.mark.slow
 @needs_helm
 @pytest.mark.parametrize(
     ("change", "options"),
@@ -99,7 +98,6 @@ def test_each_input_of_a_chart_counts(change: dict[str, Any], options: dict[str,
     assert deployed("ConfigMap", **READING | options) not in (before, [])
 
 
-@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(
     "change",
@@ -122,7 +120,6 @@ def test_each_input_of_a_kustomization_counts(change: dict[str, Any]) -> None:
     assert "error" not in before
 
 
-@pytest.mark.slow
 @needs_helm
 @needs_kustomize
 def test_nothing_is_rendered_again_in_a_second_run_or_another_revision(runs: list[str]) -> None:
@@ -134,7 +131,6 @@ def test_nothing_is_rendered_again_in_a_second_run_or_another_revision(runs: lis
     assert len(runs) == 2
 
 
-@pytest.mark.slow
 @needs_helm
 def test_another_version_of_the_program_renders_again(runs: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     write(chart())
@@ -147,7 +143,6 @@ def test_another_version_of_the_program_renders_again(runs: list[str], monkeypat
     assert len(runs) == 2
 
 
-@pytest.mark.slow
 @needs_helm
 def test_the_file_of_a_flag_is_an_input() -> None:
     write(chart())
@@ -156,7 +151,6 @@ def test_the_file_of_a_flag_is_an_input() -> None:
         assert deployed(helm_option=("--values=../values.yaml",))[0]["spec"]["ports"][0]["port"] == port
 
 
-@pytest.mark.slow
 @needs_helm
 def test_a_rendered_secret_is_cached_but_cannot_be_read_from_the_cache(runs: list[str]) -> None:
     template = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\nstringData: {a: '{{ repeat 2000 \"hunter2\" }}'}"
@@ -202,7 +196,6 @@ def test_a_checkout_cannot_supply_the_cache(monkeypatch: pytest.MonkeyPatch, *, 
     assert not Path(".cache").exists()
 
 
-@pytest.mark.slow
 @needs_helm
 def test_a_failure_is_kept_for_a_day(runs: list[str]) -> None:
     write(chart(template="{{"))
@@ -222,7 +215,6 @@ def test_a_failure_of_the_machine_is_not_kept(number: int | None, *, is_kept: bo
     assert stored_or(Cache().entry(b"key"), Rendered(b"a")) == (failure if is_kept else Rendered(b"a"))
 
 
-@pytest.mark.slow
 @needs_helm
 def test_a_crash_is_not_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     write(chart("other", ""))

@@ -57,13 +57,11 @@ def test_paths_are_rewritten_without_namespaces(text: str, expected: str) -> Non
     assert rewrite(text, [Mount("/A", "/certs"), Mount("/B", "/certs/ca")]) == expected
 
 
-@pytest.mark.slow
 def test_mount_over_the_system_keeps_the_container_waiting(cluster: Server) -> None:
     cluster.apply(pod(shell("true", volumeMounts=[{"name": "scratch", "mountPath": "/usr/lib"}]), volumes=[SCRATCH]))
     container_status(cluster, lambda status: "would hide the system" in status["state"]["waiting"]["message"])
 
 
-@pytest.mark.slow
 def test_read_only_root_includes_home_but_not_a_volume_at_tmp(cluster: Server) -> None:
     container = shell(
         "touch $HOME/a 2> /tmp/a && echo home; cat /tmp/a", volumeMounts=[{"name": "scratch", "mountPath": "/tmp"}]
@@ -74,7 +72,6 @@ def test_read_only_root_includes_home_but_not_a_volume_at_tmp(cluster: Server) -
     assert cluster.simulation.gaps() == []
 
 
-@pytest.mark.slow
 def test_working_directory_applies(cluster: Server) -> None:
     container = shell("pwd", volumeMounts=[{"name": "scratch", "mountPath": "/data"}])
     assert output(cluster, pod(container | {"workingDir": "/data/new"}, "a", volumes=[SCRATCH])) == "/data/new\n"
@@ -101,7 +98,6 @@ def test_general_directory_is_not_shared(directory: str, tmp_path: Path, monkeyp
     assert mounts.shared_directories() == []
 
 
-@pytest.mark.slow
 def test_program_changes_only_the_directory_of_crdkit(
     cluster: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -111,7 +107,6 @@ def test_program_changes_only_the_directory_of_crdkit(
     assert sorted(tmp_path.rglob("*")) == [project, project / "inside"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "fields", "hints"),
     [
@@ -129,7 +124,6 @@ def test_crash_in_an_unexpected_directory_gets_a_hint(
     assert [line.strip().partition(",")[0] for line in report.splitlines()[2:]] == hints
 
 
-@pytest.mark.slow
 def test_own_clusters_are_hidden(cluster: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / ".kube").mkdir()
     (tmp_path / ".kube/config").touch()

@@ -53,7 +53,6 @@ def test_machine_adds_only_what_finds_code(monkeypatch: pytest.MonkeyPatch) -> N
     assert "AWS_PROFILE" not in found
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("has_links", "expected"), [(True, "80 tcp:"), (False, "$(WEB_SERVICE_PORT) none")])
 def test_services_of_the_namespace_have_variables(cluster: Server, has_links: bool, expected: str) -> None:
     cluster.apply(service("web"))
@@ -61,7 +60,6 @@ def test_services_of_the_namespace_have_variables(cluster: Server, has_links: bo
     assert output(cluster, pod(container, enableServiceLinks=has_links)).startswith(f"tcp://10.0.0.1:443 {expected}")
 
 
-@pytest.mark.slow
 def test_first_word_of_the_command_is_in_a_variable(cluster: Server) -> None:
     assert output(cluster, pod(shell("echo $CRDKIT_COMMAND", command=["/bin/webhook"]))) == "/bin/webhook\n"
 
@@ -85,7 +83,6 @@ def test_the_command_in_a_script_is_replaced_except_by_a_shell(program: str, com
         assert output(server, pod({"name": "main", "image": "app", "command": command})) == expected
 
 
-@pytest.mark.slow
 def test_sources(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CLOUD_PASSWORD", "secret")
     cluster.apply([resource("ConfigMap", "a", data={"COLOR": "red"}), resource("Secret", "a", stringData={"k": "v"})])
@@ -107,14 +104,12 @@ def test_sources(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     assert not found.keys() & {"ABSENT", "CLOUD_PASSWORD", "KUBECONFIG"}
 
 
-@pytest.mark.slow
 def test_total_size_is_bounded(cluster: Server) -> None:
     env = [{"name": "A", "value": "x" * 100_000}, *({"name": f"B{n}", "value": "$(A)"} for n in range(1000))]
     cluster.apply(pod(shell("env", env=env)))
     container_status(cluster, lambda status: "at most 8 MiB" in status["state"]["waiting"]["message"])
 
 
-@pytest.mark.slow
 def test_variables_that_double_do_not_fill_the_memory(cluster: Server) -> None:
     cluster.apply(pod(shell("env", env=[{"name": "A", "value": "x$(A)$(A)"}] * 64)))
     found = container_status(cluster, lambda status: status["state"]["waiting"]["reason"] != "ContainerCreating")

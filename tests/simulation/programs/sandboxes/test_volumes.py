@@ -42,7 +42,6 @@ def test_sub_path_cannot_leave_its_volume(tmp_path: Path, part: dict[str, str]) 
     assert not (tmp_path / "new").exists()
 
 
-@pytest.mark.slow
 def test_volumes_appear_at_their_paths_and_nowhere_on_the_machine(cluster: Server, tmp_path: Path) -> None:
     cluster.apply([resource("ConfigMap", "a", data={"k": "one "}), resource("Secret", "a", stringData={"k": "two "})])
     projected = [{"secret": {"name": "a", "items": [{"key": "k", "path": "deep/k"}]}}]
@@ -58,7 +57,6 @@ def test_volumes_appear_at_their_paths_and_nowhere_on_the_machine(cluster: Serve
     assert not any(map(Path.exists, (tmp_path / "b", Path("/etc/scratch"), Path("/config.yaml"))))
 
 
-@pytest.mark.slow
 def test_mount_behind_a_link_creates_nothing(cluster: Server, tmp_path: Path) -> None:
     mounts = [{"name": "scratch", "mountPath": path} for path in ("/scratch", "/scratch/link/new")]
     first = shell(f"ln -s {tmp_path} /scratch/link", "first", volumeMounts=mounts[:1])
@@ -69,7 +67,6 @@ def test_mount_behind_a_link_creates_nothing(cluster: Server, tmp_path: Path) ->
     assert not (tmp_path / "new").exists()
 
 
-@pytest.mark.slow
 def test_host_path_is_empty(cluster: Server, tmp_path: Path) -> None:
     volume = {"name": "host", "hostPath": {"path": str(tmp_path)}}
     output(
@@ -79,7 +76,6 @@ def test_host_path_is_empty(cluster: Server, tmp_path: Path) -> None:
     assert "hostPath" in cluster.simulation.gaps()[0]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("paths", "message"), [(["d", "d/e"], "File exists"), (range(100), "at most 8 MiB")])
 def test_volume_that_cannot_be_written(cluster: Server, paths: Iterable[object], message: str) -> None:
     cluster.apply(resource("ConfigMap", "a", data={"k": "x" * 100_000}))
@@ -90,7 +86,6 @@ def test_volume_that_cannot_be_written(cluster: Server, paths: Iterable[object],
     assert container_status(cluster, bool)["state"] == {"waiting": {"reason": "ContainerCreating"}}
 
 
-@pytest.mark.slow
 def test_secret_is_updated_in_a_running_pod(cluster: Server) -> None:
     container = shell("while sleep 0.05; do cat /a/k; done", volumeMounts=[{"name": "a", "mountPath": "/a"}])
     cluster.apply(pod(container, volumes=[{"name": "a", "secret": {"secretName": "a"}}]))
@@ -99,7 +94,6 @@ def test_secret_is_updated_in_a_running_pod(cluster: Server) -> None:
         wait_for_log(cluster, value)
 
 
-@pytest.mark.slow
 def test_volume_keeps_its_files_if_its_source_is_deleted(cluster: Server) -> None:
     cluster.apply([resource("ConfigMap", name, data={"k": name}) for name in "ab"])
     container = shell("while sleep 0.05; do echo $(cat /a/k /b/k); done")
@@ -112,7 +106,6 @@ def test_volume_keeps_its_files_if_its_source_is_deleted(cluster: Server) -> Non
     assert "FailedMount" in [event["reason"] for event in cluster.list("Event")]
 
 
-@pytest.mark.slow
 def test_claim_outlives_its_pod(cluster: Server) -> None:
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     cluster.apply(resource("PersistentVolumeClaim", "data", spec=spec))
@@ -138,7 +131,6 @@ def pod_with_trust_bundles(script: str, *projections: dict[str, object]) -> dict
     return pod(container, volumes=[{"name": "a", "projected": {"sources": sources}}])
 
 
-@pytest.mark.slow
 def test_trust_bundles_are_selected_and_merged(cluster: Server) -> None:
     first, second, third = (CertificateAuthority(name).bundle.decode() for name in "abc")
     cluster.apply(trust_bundle("example.com:signer:a", f"A comment\n{first}", live="yes"))
@@ -156,7 +148,6 @@ def test_trust_bundles_are_selected_and_merged(cluster: Server) -> None:
     assert output(cluster, manifest).strip() == f"{first},{first}{second},{first}{second}{third},,,"
 
 
-@pytest.mark.slow
 def test_pod_waits_for_its_trust_bundle_and_follows_it(cluster: Server) -> None:
     cluster.apply(pod_with_trust_bundles("while sleep 0.05; do cat /a/0; done", {"name": "roots"}))
     (reported,) = wait_until(lambda: messages(cluster, "FailedMount"))

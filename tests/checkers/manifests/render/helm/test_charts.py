@@ -13,7 +13,7 @@ from tests.support.checkers.charts import SERVICE, Repository, chart
 from tests.support.checkers.repository import commit, config_map, deployed, outcome, write
 from tests.support.programs import needs_helm
 
-pytestmark = [pytest.mark.slow, needs_helm]
+pytestmark = needs_helm
 
 
 def umbrella(repository: str, version: str = "1.0.0", directory: str = "top", name: str = "c") -> None:

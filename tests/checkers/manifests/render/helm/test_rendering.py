@@ -10,7 +10,7 @@ from tests.support.checkers.crontabs import make_crd
 from tests.support.checkers.repository import deployed, obj, objects, outcome, stream, write
 from tests.support.programs import needs_helm
 
-pytestmark = [pytest.mark.slow, needs_helm]
+pytestmark = needs_helm
 LOOKUP = '{{ if not (lookup "v1" "Secret" "a" "b") }}{{ fail "no Secret" }}{{ end }}'
 OTHER_LOOKUP = '{{ $a := lookup "v1" "Secret" "a" "b" }}{{ fail "wrong" }}'
 NEEDS_API = '{{ if not (.Capabilities.APIVersions.Has "example.com/v1") }}{{ fail "no CRD" }}{{ end }}'

@@ -122,7 +122,6 @@ def test_a_base_cannot_be_local_or_a_command(reference: str) -> None:
         parse_base(reference)
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_a_private_base_and_component_are_built(host: str) -> None:
     publish("shop", BASE)
@@ -137,7 +136,6 @@ def test_a_private_base_and_component_are_built(host: str) -> None:
     assert ({file for file, _ in manifests.inputs}, manifests.used) == ({"kustomization.yaml"}, ["kustomization.yaml"])
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_a_base_can_have_remote_bases_and_submodules(host: str) -> None:
     publish("shop", BASE)
@@ -183,7 +181,6 @@ def test_a_wrong_base_is_an_error(host: str, suffix: str, message: str) -> None:
     assert message in failure().partition(f"cannot fetch {host}/shop{suffix}: ")[2]
 
 
-@pytest.mark.slow
 @needs_links
 @needs_kustomize
 @pytest.mark.parametrize("name", ["link", "../" * 30 + "{token}"])
@@ -204,7 +201,6 @@ def test_a_base_reads_only_below_its_kustomization_whatever_the_flags(host: str)
     assert errors(manifests)["kustomization.yaml"].startswith("security; the file '../common/b.yaml'")
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_settings_that_depend_on_the_remote_apply(host: str) -> None:
     publish("shop", BASE)
@@ -214,7 +210,6 @@ def test_settings_that_depend_on_the_remote_apply(host: str) -> None:
     assert names(allow_remote=True) == ["b"]
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_remote_files_are_downloaded_for_kustomizations_and_plugins(repository: Repository) -> None:
     url = f"http://{repository.address}"
@@ -234,7 +229,6 @@ def test_remote_files_are_downloaded_for_kustomizations_and_plugins(repository: 
     assert sorted(repository.requests) == ["/a.yaml", "/patch.yaml", "/x.env"]
 
 
-@pytest.mark.slow
 @needs_kustomize
 @needs_helm
 def test_the_chart_of_a_generator_is_downloaded_only_if_that_is_allowed(repository: Repository) -> None:

@@ -6,7 +6,7 @@ from tests.support.checkers.repository import config_map, obj, write
 from tests.support.cli.commands import validate
 from tests.support.programs import needs_kustomize
 
-pytestmark = [pytest.mark.slow, needs_kustomize]
+pytestmark = needs_kustomize
 ROLE = obj("ClusterRole", "viewer", "rbac.authorization.k8s.io/v1")
 
 
