@@ -10,10 +10,15 @@ PYTEST := pytest --strict-config -n 4 --dist worksteal
 QUEUE  := pytest --strict-config -n 6 --dist loadgroup --no-loadscope-reorder --max-worker-restart 2 --timeout 600
 QUICK  := 'not slow or safety'
 PASSED := build/passed-tests.txt
-# make test COVERAGE=FILE lists the lines that the tests did not run, and fails if they ran less than FLOOR percent.
+# The quick tests run in three parts of similar CPU time. Each worker of pytest-xdist would collect all tests.
+SERVER    := tests/apiserver
+LIBRARIES := $(addprefix tests/,apiextensions apimachinery cel checkers workloads)
+OTHERS    := $(addprefix --ignore=,$(SERVER) $(LIBRARIES))
+PARTS     := $(addprefix quick-,OTHERS SERVER LIBRARIES)
+# make test COVERAGE=FILE writes the lines that the tests ran as JSON, and fails if those are less than FLOOR percent.
 # It does not follow subprocesses, unlike make coverage.
 FLOOR  := 80
-MEASURE = python -m $(if $(COVERAGE),slipcover --source src/crdkit --out '$(COVERAGE)' -m)
+MEASURE = python -m $(if $(COVERAGE),slipcover --source src/crdkit --json --out build/quick/$*.json -m)
 EXTRAS := etcd,upgrade
 KUBE   ?= 1.38.0-rc.0
 SHARED ?= ../shared
@@ -25,7 +30,7 @@ export GOTOOLCHAIN ?= auto
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/explore tests/soak tests/test_benchmarks.py
 
-.PHONY: help run test test-quick test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest test-3.15 fuzz soak compat compat-tables record control-plane bench lock clean
+.PHONY: help run test test-quick $(PARTS) test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest test-3.15 fuzz soak compat compat-tables record control-plane bench lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -34,13 +39,19 @@ help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9.-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
 test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run the tests that are not slow
-	$(MAKE) --no-print-directory --jobs=3 lint types test-quick
+	$(MAKE) --no-print-directory --jobs=4 --output-sync --keep-going test-quick lint types
 
-test-quick: $(STAMP)
-	$(BIN)/$(MEASURE) $(PYTEST) -m $(QUICK) --write-passed=$(PASSED)
+test-quick: $(PARTS)
+	@awk 1 build/quick/*.passed > $(PASSED)
 ifdef COVERAGE
-	@awk '$$1 == "(summary)" {share = $$4} END {print "The tests ran " share "% of the lines, and must run $(FLOOR)%."; exit share < $(FLOOR)}' '$(COVERAGE)'
+	$(BIN)/python -m slipcover --merge build/quick/*.json --out '$(COVERAGE)'
+	@$(BIN)/python -c 'import json, sys; share = json.load(open(sys.argv[1]))["summary"]["percent_covered"]; \
+		print(f"The tests ran {share:.1f}% of the lines, and must run $(FLOOR)%."); sys.exit(share < $(FLOOR))' '$(COVERAGE)'
 endif
+
+$(PARTS): quick-%: $(STAMP)
+	@rm -f $(PASSED) && mkdir -p build/quick
+	$(BIN)/$(MEASURE) pytest -q --strict-config -m $(QUICK) $($*) --write-passed=build/quick/$*.passed --cpu-times=build/cpu-times/$*.txt
 
 test-all: test ## Do the same, then install the programs that the tests use and run the rest; needs micromamba
 	$(MAKE) --no-print-directory test-remaining
@@ -82,7 +93,7 @@ test-lowest: $(STAMP) ## Run the unit tests on the oldest dependency versions th
 test-newest: $(STAMP) ## Run the quick tests on the newest dependency versions; choose the interpreter with NEWEST=python3.15
 	$(BIN)/uv venv --quiet --clear --python $(or $(NEWEST),$(BIN)/python) .venv-newest
 	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[$(EXTRAS)]' --group test
-	.venv-newest/bin/$(PYTEST) -q -m $(QUICK) $(addprefix --ignore=,$(INTEGRATION))
+	.venv-newest/bin/$(PYTEST) -q -n 2 -m $(QUICK) $(addprefix --ignore=,$(INTEGRATION))
 
 test-3.15: ## Do the same on Python 3.15; needs micromamba
 	micromamba create --quiet --yes --prefix '$(TOOLS)/python3.15' --override-channels --channel conda-forge python=3.15

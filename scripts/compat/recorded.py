@@ -3,16 +3,17 @@
 import atexit
 import json
 import tempfile
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
+from itertools import groupby
 from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED
 from scripts.compat import releases
 from scripts.compat.areas import AREAS
-from scripts.compat.case_files import CASES, Recordings, kubectl_keys, load_cases, recordings_by_key
+from scripts.compat.case_files import CASES, Case, Recordings, kubectl_keys, load_cases, recordings_by_key
 from scripts.compat.known_failures import known_failures
 from scripts.compat.replay import print_mismatch
 from scripts.compat.runner import Target, run_cases
@@ -24,6 +25,7 @@ DEFAULT_VERSION: Final = str(DEFAULT)
 KUBE_VERSIONS: Final = tuple(map(str, reversed(SUPPORTED)))
 """The supported versions, newest first."""
 KUBECTL_RETRIES: Final = 2
+SAMPLE_STEP: Final = 8
 
 
 @dataclass(frozen=True)
@@ -88,10 +90,27 @@ def tested_cases(run: Run) -> set[str]:
     return cases.keys() - repeated
 
 
-def replay(run: Run, cases: Collection[str]) -> dict[str, bool]:
+def sample() -> list[Case]:
+    """Return some of the default version's cases of each topic. They never wait, and suit the server of ``basics``."""
+    areas = [name for name, area in AREAS.items() if not area.flags and not area.controllers and name != "bootstrap"]
+    cases = [
+        case
+        for case in load_cases(CASES, ",".join(areas))
+        if DEFAULT_VERSION in case.recorded
+        and not case.spec.get("alone")
+        and all("do" in s for s in case.spec["steps"])
+    ]
+    return [case for _, topic in groupby(cases, lambda case: case.topic) for case in list(topic)[::SAMPLE_STEP]]
+
+
+def replay(run: Run, keys: Collection[str]) -> dict[str, bool]:
     """Replay cases on a new server, print the unexpected differences, and return whether each matches, by its key."""
-    if not cases:
-        return {}
+    matches = replay_loaded(run, list(load_cases(CASES, run.area, keys=keys))) if keys else {}
+    return {key: matches.get(key, False) for key in keys}
+
+
+def replay_loaded(run: Run, cases: Sequence[Case]) -> dict[str, bool]:
+    """Do what `replay` does, with cases of any areas that the server of ``run`` suits."""
     options = ["--memory", "--kube-version", run.release, "--token-file", str(TOKENS)]
     area = AREAS[run.area]
     options.append("--no-publish-root-ca" if area.controllers else "--no-controllers")
@@ -100,14 +119,14 @@ def replay(run: Run, cases: Collection[str]) -> dict[str, bool]:
         # The sleeps in that area wait for kube-apiserver to publish a CRD in discovery and OpenAPI. crdkit needs none.
         sleeps = run.area != "kubectl"
         target = Target(server.url, ADMIN_TOKEN, server.kubeconfig, kubectl=str(run.kubectl or ""), sleeps=sleeps)
-        results = run_cases(target, list(load_cases(CASES, run.area, keys=cases)))
+        results = run_cases(target, cases)
     matches = {}
     for case, actual in results.items():
         mismatch = case.mismatch(run.kube, actual)
         if mismatch and case.key not in known_failures(run.kube):
             print_mismatch(case, mismatch)
         matches[case.key] = not mismatch
-    return {case: matches.get(case, False) for case in cases}
+    return matches
 
 
 @cache

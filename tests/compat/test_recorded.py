@@ -11,36 +11,17 @@ from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.timeout(900)
 
-SLOW_CASES = (
-    "controllers/namespace-deletion/pods-go-first",
-    "definitions/status/sub-conditions-emptied",
-    "gates/versions/policy-matches-equivalent-version",
-    "objects/paging/version-future",
-    "plugins/api-services/namespace-deletion",
-    "rules/cost-run-time/",
-    "versions/unreadable/stalled-cache",
-)
-"""Key prefixes of the default version's cases that ``make test`` leaves out. They wait, or use up a CEL cost budget."""
 
-
-@pytest.mark.parametrize(
-    "run",
-    [pytest.param(run, marks=() if run.kube == DEFAULT_VERSION else pytest.mark.slow) for run in recorded.runs()],
-    ids=str,
-)
-def test_cases_without_kubectl(run: Run) -> None:
-    cases = recorded.tested_cases(run) - run.kubectl_cases()
-    if run.kube == DEFAULT_VERSION:
-        cases = {case for case in cases if not case.startswith(SLOW_CASES)}
-    assert recorded.unexpected(run, recorded.replay(run, cases)) == []
+def test_a_sample_of_the_default_version() -> None:
+    run, cases = Run(DEFAULT_VERSION, "basics"), recorded.sample()
+    assert {Run(run.kube, case.area).release for case in cases} == {run.release}
+    assert recorded.unexpected(run, recorded.replay_loaded(run, cases)) == []
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("prefix", SLOW_CASES)
-def test_slow_cases_of_the_default_version(prefix: str) -> None:
-    run = Run(DEFAULT_VERSION, prefix.partition("/")[0])
-    cases = {case for case in run.cases().keys() - run.kubectl_cases() if case.startswith(prefix)}
-    assert cases
+@pytest.mark.parametrize("run", recorded.runs(), ids=str)
+def test_cases_without_kubectl(run: Run) -> None:
+    cases = recorded.tested_cases(run) - run.kubectl_cases()
     assert recorded.unexpected(run, recorded.replay(run, cases)) == []
 
 
