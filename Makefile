@@ -15,7 +15,7 @@ SERVER    := tests/apiserver
 LIBRARIES := $(addprefix tests/,apiextensions apimachinery cel checkers workloads)
 OTHERS    := $(addprefix --ignore=,$(SERVER) $(LIBRARIES))
 PARTS     := $(addprefix quick-,OTHERS SERVER LIBRARIES)
-# make test COVERAGE=FILE writes the lines that the tests ran as JSON, and fails if those are less than FLOOR percent.
+# make test COVERAGE=FILE lists the lines that the tests did not run, and fails if they ran less than FLOOR percent.
 # It does not follow subprocesses, unlike make coverage.
 FLOOR  := 80
 MEASURE = python -m $(if $(COVERAGE),slipcover --source src/crdkit --json --out build/quick/$*.json -m)
@@ -44,9 +44,9 @@ test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run 
 test-quick: $(PARTS)
 	@awk 1 build/quick/*.passed > $(PASSED)
 ifdef COVERAGE
-	$(BIN)/python -m slipcover --merge build/quick/*.json --out '$(COVERAGE)'
+	$(BIN)/python -m slipcover --merge build/quick/*.json --out build/coverage.json > '$(COVERAGE)'
 	@$(BIN)/python -c 'import json, sys; share = json.load(open(sys.argv[1]))["summary"]["percent_covered"]; \
-		print(f"The tests ran {share:.1f}% of the lines, and must run $(FLOOR)%."); sys.exit(share < $(FLOOR))' '$(COVERAGE)'
+		print(f"The tests ran {share:.1f}% of the lines, and must run $(FLOOR)%."); sys.exit(share < $(FLOOR))' build/coverage.json
 endif
 
 $(PARTS): quick-%: $(STAMP)

@@ -22,7 +22,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {python: "3.14", make: test COVERAGE=build/coverage.json}
+          - {python: "3.14", make: test COVERAGE=build/coverage.txt}
           - {python: "3.14", make: test-lowest}
           - {python: "3.15", make: test}
     steps:
