@@ -19,6 +19,8 @@ PARTS     := $(addprefix quick-,OTHERS SERVER LIBRARIES)
 # It does not follow subprocesses, unlike make coverage.
 FLOOR  := 80
 MEASURE = python -m $(if $(COVERAGE),slipcover --source src/crdkit --json --out build/quick/$*.json -m)
+# The make of macOS lacks this option.
+WHOLE_OUTPUT := $(if $(filter output-sync,$(.FEATURES)),--output-sync)
 EXTRAS := etcd,upgrade
 KUBE   ?= 1.38.0-rc.0
 SHARED ?= ../shared
@@ -39,7 +41,7 @@ help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9.-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
 test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run the tests that are not slow
-	$(MAKE) --no-print-directory --jobs=4 --output-sync --keep-going test-quick lint types
+	$(MAKE) --no-print-directory --jobs=4 $(WHOLE_OUTPUT) --keep-going test-quick lint types
 
 test-quick: $(PARTS)
 	@awk 1 build/quick/*.passed > $(PASSED)

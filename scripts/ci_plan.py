@@ -5,87 +5,115 @@ A group runs if a path that it depends on has changed. Of the other groups, one 
 
 import argparse
 import json
-import os
 import subprocess
 import sys
 from collections.abc import Collection
 from pathlib import Path
 from typing import Final, NamedTuple
 
+import platformdirs
+
 from scripts.support import ROOT
 
 
 class Group(NamedTuple):
-    """Checks that are too heavy for every run. All paths are prefixes."""
+    """Checks that are too heavy for every run. Paths and IDs are prefixes, separated by spaces."""
 
     name: str
-    depends_on: tuple[str, ...]
-    needs: tuple[str, ...] = ()
-    """It has the slow tests with one of these requirements, from ``tests/support/requirements.py``."""
-    tests: tuple[str, ...] = ()
-    """It also has the slow tests in these files."""
+    sources: str
+    """The paths below ``src/crdkit`` that it tests, and that the tests of every run do not cover as well."""
+    helpers: str
+    """The other paths that it depends on."""
+    needs: str = ""
+    """It has the tests with one of these requirements, from ``tests/support/requirements.py``."""
+    tests: str = ""
+    """It also has the tests with these IDs."""
     target: str = ""
     """A target of the Makefile that it adds."""
 
+    @property
+    def paths(self) -> tuple[str, ...]:
+        """All that it depends on."""
+        return (*(f"src/crdkit/{path}" for path in self.sources.split()), *f"{self.helpers} {_COMMON_PATHS}".split())
 
-_EXAMPLES: Final = ("examples/go-", "examples/java-", "examples/rust-", "tests/support/examples.py")
-_ENTRY_POINTS: Final = ("src/crdkit/isolation/", "src/crdkit/testing/envtest/", "src/crdkit/cli/kube_apiserver.py")
-_LIVE_EXPLORE: Final = tuple(f"tests/explore/{name}" for name in ("test_", "report/test_sections.py"))
 
+_COMMON_PATHS: Final = (
+    ".ci/ Makefile pyproject.toml requirements-dev.lock scripts/install-tools scripts/ci_plan.py tests/conftest.py "
+    "tests/support/selection.py"
+)
 GROUPS: Final = (
-    Group("toolchains", (*_EXAMPLES, *_ENTRY_POINTS, "tests/clients/probes/"), needs=("GO", "MAVEN", "CARGO")),
+    Group(
+        "toolchains",
+        "isolation/ testing/envtest/ simulation/supervision/ cli/kube_apiserver.py cli/commands/envtest.py "
+        "cli/commands/run.py",
+        "examples/go- examples/java- examples/rust- setup/ tests/clients/probes/ tests/support/examples.py "
+        "tests/support/decoy.py",
+        needs="GO MAVEN CARGO",
+    ),
+    Group("browser", "console/", "console/ examples/console/ tests/console/ tests/support/console/", needs="CHROMIUM"),
     Group(
         "control-plane",
-        ("scripts/control_plane/", "scripts/differential/", "scripts/dry_run/", "src/crdkit/apiserver/storage/etcd/"),
-        needs=("CONTROL_PLANE",),
+        "apiserver/storage/etcd/ checkers/diff/ checkers/dry_run/ checkers/manifests/ checkers/remote/ "
+        "checkers/validate/ checkers/versions/ simulation/controllers/",
+        "scripts/control_plane/ scripts/differential/ scripts/dry_run/ tests/differential/conftest.py "
+        "tests/support/differential.py",
+        needs="CONTROL_PLANE",
     ),
-    Group("browser", ("console/", "src/crdkit/console/", "examples/console/"), needs=("CHROMIUM",)),
     Group(
         "explore",
-        ("src/crdkit/explore/", "src/crdkit/cli/commands/explore", "src/crdkit/cli/explor"),
-        tests=_LIVE_EXPLORE,
+        "explore/ apiserver/test_hooks/ simulation/supervision/ testing/harness.py testing/monitor.py "
+        "cli/commands/explore.py cli/exploration.py",
+        "tests/explore/ tests/support/explore/",
+        tests="tests/explore/test_explorer.py tests/explore/test_first_attempt.py tests/explore/test_installation.py "
+        "tests/explore/report/test_sections.py tests/explore/test_cases.py::test_new_runs "
+        "tests/explore/test_cases.py::test_an_exception",
     ),
     Group(
-        "pages", ("examples/", "src/crdkit/cli/"), tests=("tests/docs/test_examples", "tests/docs/test_quick_starts")
+        "pages",
+        "cli/ explore/ testing/plugin/",
+        "examples/ tests/docs/ tests/support/pages.py tests/support/reader.py tests/support/terminal.py",
+        tests="tests/docs/test_examples.py::test_page tests/docs/test_quick_starts.py",
     ),
-    Group("benchmarks", ("benchmarks/",), tests=("tests/test_benchmarks.py",)),
-    Group("python-3.15", (".python-version",), target="test-3.15"),
+    Group(
+        "benchmarks",
+        "",
+        "benchmarks/",
+        tests="tests/test_benchmarks.py::test_group_runs tests/test_benchmarks.py::test_command_measures",
+    ),
+    Group("python-3.15", "", ".python-version", target="test-3.15"),
 )
 """A test belongs to the first group that has it. It also runs if its own file or page has changed."""
-EVERYTHING_DEPENDS_ON: Final = (
-    ".ci/", "Makefile", "pyproject.toml", "requirements-dev.lock", "scripts/install-tools", "scripts/ci_plan.py",
-    "tests/conftest.py",
-)  # fmt: skip
-_PUSH_SECONDS: Final = 4 * 3600
+_LAST_PASS: Final = platformdirs.user_cache_path("crdkit-tests") / "last-pass.json"
+"""The commit and the turn of the last run that has passed on this machine."""
+_PUSH_SECONDS: Final = 12 * 3600
 
 
 def group_of(test: str, needs: Collection[str]) -> str | None:
-    """Return the name of the group that has a slow test, given its ID and the names of its requirements."""
-    matches = (group for group in GROUPS if test.startswith(group.tests) or not set(group.needs).isdisjoint(needs))
-    return next((group.name for group in matches), None)
+    """Return the name of the group that has a test, given its ID and the names of its requirements."""
+    for group in GROUPS:
+        if test.startswith(tuple(group.tests.split())) or not set(group.needs.split()).isdisjoint(needs):
+            return group.name
+    return None
 
 
 def choose(changed: Collection[str], turn: int) -> dict[str, str]:
     """Return the reason for each group that has to run, by its name."""
     reasons = {}
     for group in GROUPS:
-        if path := min(
-            (path for path in changed if path.startswith((*group.depends_on, *EVERYTHING_DEPENDS_ON))), default=""
-        ):
-            reasons[group.name] = f"{path} has changed"
+        if paths := [path for path in changed if path.startswith(group.paths)]:
+            reasons[group.name] = f"{min(paths)} has changed"
     reasons.setdefault(GROUPS[turn % len(GROUPS)].name, "it is its turn")
     return reasons
 
 
-def changed_paths(directory: Path) -> list[str]:
-    """Return the paths that differ from ``CI_BASE``, or from the upstream branch if that is behind.
+def changed_paths(directory: Path, passed: str | None) -> list[str]:
+    """Return the paths that have changed since the commit that has ``passed``, or else since the upstream branch.
 
-    A fresh clone does not show which commits were pushed together. Then those of its last four hours count.
+    A fresh clone does not show which commits were pushed together. Then those of its last twelve hours count.
     """
-    unpushed = _git(directory, "rev-list", "HEAD", "--not", "--remotes").split()
-    if base := os.environ.get("CI_BASE"):
-        commits = [f"{base}..HEAD"]
-    elif unpushed and _git(directory, "remote"):
+    if passed in _git(directory, "rev-list", "HEAD").split():
+        commits = [f"{passed}..HEAD"]
+    elif _git(directory, "remote") and _git(directory, "rev-list", "HEAD", "--not", "--remotes"):
         commits = ["HEAD", "--not", "--remotes"]
     else:
         commits = [f"--since={int(_git(directory, 'log', '-1', '--format=%ct')) - _PUSH_SECONDS}"]
@@ -97,23 +125,33 @@ def _git(directory: Path, *arguments: str) -> str:
     return subprocess.check_output(["git", *arguments], cwd=directory, text=True)
 
 
-def main(arguments: list[str]) -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("plan", type=Path, help="the file to write, for pytest's option --ci-plan")
-    parser.add_argument("--all", action="store_true", help="run every group")
-    options = parser.parse_args(arguments)
-    if options.all:
-        changed, reasons = [], {group.name: "--all was given" for group in GROUPS}
-    else:
-        changed = changed_paths(ROOT)
-        reasons = choose(changed, int(_git(ROOT, "rev-list", "--count", "HEAD")))
+def write_plan(path: Path, *, runs_all: bool) -> None:
+    """Write the plan, log it, and print its targets. A run that fails leaves its groups and its turn to the next."""
+    last = json.loads(_LAST_PASS.read_bytes()) if _LAST_PASS.exists() else {}
+    turn = last["turn"] + 1 if last else int(_git(ROOT, "rev-list", "--count", "HEAD"))
+    changed = changed_paths(ROOT, last.get("commit"))
+    reasons = {group.name: "--all was given" for group in GROUPS} if runs_all else choose(changed, turn)
     left_out = [group.name for group in GROUPS if group.name not in reasons]
     for name, reason in reasons.items():
         print(f"The group {name} runs, because {reason}.", file=sys.stderr)
     if left_out:
         print(f"Left out: {', '.join(left_out)}. .ci/run --all runs every group.", file=sys.stderr)
-    options.plan.write_text(json.dumps({"left_out": left_out, "changed": changed}), encoding="utf-8")
+    commit = _git(ROOT, "rev-parse", "HEAD").strip()
+    path.write_text(json.dumps({"commit": commit, "turn": turn, "left_out": left_out, "changed": changed}), "utf-8")
     print(*(group.target for group in GROUPS if group.target and group.name in reasons))
+
+
+def main(arguments: list[str]) -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("plan", type=Path, help="the file to write, for pytest's option --ci-plan")
+    parser.add_argument("--all", action="store_true", help="run every group")
+    parser.add_argument("--passed", action="store_true", help="only remember that the run with this plan has passed")
+    options = parser.parse_args(arguments)
+    if options.passed:
+        _LAST_PASS.parent.mkdir(parents=True, exist_ok=True)
+        options.plan.copy(_LAST_PASS)
+    else:
+        write_plan(options.plan, runs_all=options.all)
 
 
 if __name__ == "__main__":

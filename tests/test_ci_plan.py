@@ -15,12 +15,10 @@ NAMES = [group.name for group in GROUPS]
 
 
 def test_the_table_names_paths_and_requirements_that_exist():
-    prefixes = [
-        *ci_plan.EVERYTHING_DEPENDS_ON,
-        *(path for group in GROUPS for path in (*group.depends_on, *group.tests)),
-    ]
-    assert [prefix for prefix in prefixes if not any(ROOT.glob(f"{prefix}*"))] == []
-    assert {name for group in GROUPS for name in group.needs} <= Requirement.__members__.keys()
+    assert [path for group in GROUPS for path in group.paths if not any(ROOT.glob(f"{path}*"))] == []
+    tests = [test.partition("::") for group in GROUPS for test in group.tests.split()]
+    assert [(file, name) for file, _, name in tests if f"def {name}" not in (ROOT / file).read_text()] == []
+    assert {name for group in GROUPS for name in group.needs.split()} <= Requirement.__members__.keys()
 
 
 def test_each_group_has_its_turn():
@@ -40,22 +38,21 @@ def test_a_test_belongs_to_the_first_group_that_has_it():
 
 
 @pytest.mark.slow
-def test_the_changes_are_those_of_the_last_push(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_the_changes_are_those_of_the_last_push(tmp_path: Path):
     def commit(directory: Path, name: str, hour: int) -> None:
         (directory / name).touch()
         script = "git add . && git -c user.name=a -c user.email=a@example.com -c commit.gpgSign=false commit -qm a"
         date = {"GIT_COMMITTER_DATE": f"2020-01-01T{hour:02}:00:00Z"}
         subprocess.run(["sh", "-ec", f"git init -q && {script}"], cwd=directory, env=os.environ | date, check=True)
 
-    monkeypatch.delenv("CI_BASE", raising=False)
     origin, clone = tmp_path / "origin", tmp_path / "clone"
     origin.mkdir()
-    for name, hour in (("old", 1), ("first", 10), ("last one", 12)):
+    for name, hour in (("old", 1), ("first", 14), ("last one", 20)):
         commit(origin, name, hour)
     subprocess.run(["git", "clone", "-q", origin, clone], check=True)
-    assert ci_plan.changed_paths(clone) == ["first", "last one"]
-    commit(clone, "local", 13)
+    assert ci_plan.changed_paths(clone, "unknown") == ["first", "last one"]
+    commit(clone, "local", 21)
     (clone / "old").write_text("edited")
-    assert ci_plan.changed_paths(clone) == ["local", "old"]
-    monkeypatch.setenv("CI_BASE", "HEAD~2")
-    assert ci_plan.changed_paths(clone) == ["last one", "local", "old"]
+    assert ci_plan.changed_paths(clone, None) == ["local", "old"]
+    passed = subprocess.check_output(["git", "rev-parse", "HEAD~2"], cwd=clone, text=True).strip()
+    assert ci_plan.changed_paths(clone, passed) == ["last one", "local", "old"]

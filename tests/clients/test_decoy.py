@@ -126,8 +126,8 @@ def test_the_decoy_gets_no_request(probes: list[str], entry_point: str, rights: 
 
 
 @pytest.mark.safety
-@pytest.mark.parametrize("rights", [Rights.USER, Rights.NO_MOUNTS])
-def test_each_default_kubeconfig_leads_away_from_the_decoy(rights: Rights, decoy: Decoy, tmp_path: Path):
+@pytest.mark.parametrize("rights", [None, Rights.NO_MOUNTS])
+def test_each_default_kubeconfig_leads_away_from_the_decoy(rights: Rights | None, decoy: Decoy, tmp_path: Path):
     machine = Machine(tmp_path, decoy, rights)
     machine.add_variables()
     (machine.project / "probe.py").write_text(PLAIN_PROBE)

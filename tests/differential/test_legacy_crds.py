@@ -18,7 +18,7 @@ from tests.support.cli.diff import run
 from tests.support.differential import CRDS, Cluster, kubeconfig
 from tests.support.requirements import Requirement
 
-pytestmark = [pytest.mark.slow, Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE)]
+pytestmark = Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE)
 A = struct({"a": integer()})
 DEFAULTED = struct({"a": integer(default=1)})
 

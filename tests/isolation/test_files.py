@@ -109,7 +109,8 @@ def test_each_file_ends_as_without_crdkit_or_is_untouched(mode: str, seed: int, 
     ],
     ids=["scratch copy", "backup"],
 )
-@pytest.mark.parametrize("rights", [Rights.USER, pytest.param(Rights.NO_MOUNTS, marks=pytest.mark.safety)])
+@pytest.mark.parametrize("rights", [None, Rights.NO_MOUNTS])
+@pytest.mark.safety
 def test_a_script_that_cleans_up_leaves_the_originals(
     rights: Rights, script: str, decoy: Decoy, tmp_path: Path
 ) -> None:

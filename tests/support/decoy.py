@@ -69,12 +69,16 @@ def running_decoy() -> Iterator[Decoy]:
 
 
 class Machine:
-    """Runs commands in ``directory/project``, as a user whose home directory, also in passwd, is ``directory/home``."""
+    """Runs commands in ``directory/project``, as a user whose home directory, also in passwd, is ``directory/home``.
 
-    def __init__(self, directory: Path, decoy: Decoy, rights: Rights) -> None:
+    Without ``rights``, only the variables are replaced. That works on every machine, with the rights that it has.
+    """
+
+    def __init__(self, directory: Path, decoy: Decoy, rights: Rights | None) -> None:
         from tests.support.programs import require_user_namespaces  # It runs programs on import.
 
-        require_user_namespaces()
+        if rights:
+            require_user_namespaces()
         self._directory, self._decoy, self._rights = directory, decoy, rights
         self.home, self.project = directory / "home", directory / "project"
         self.project.mkdir()
@@ -110,16 +114,9 @@ class Machine:
             steps.append("echo 1 > /proc/sys/user/max_user_namespaces")  # The next step takes that one.
         as_user = "" if self._rights is Rights.ROOT else f"unshare --map-user={USER} --map-group={USER}"
         script = " && ".join([*steps, f'exec {as_user} "$@"'])
+        prefix = ["unshare", "-Urm", "sh", "-c", script, "-"] if self._rights else []
         return subprocess.run(
-            [
-                "unshare",
-                "-Urm",
-                "sh",
-                "-c",
-                script,
-                "-",
-                *(shlex.split(command) if isinstance(command, str) else command),
-            ],
+            [*prefix, *(shlex.split(command) if isinstance(command, str) else command)],
             cwd=self.project,
             env=self.variables | variables,
             stdin=subprocess.DEVNULL,

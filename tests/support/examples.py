@@ -67,7 +67,9 @@ def build(program: str, directory: Path) -> Path:
     example = EXAMPLES[program]
     import fcntl
 
-    copy = Path(shutil.copytree(ROOT / "examples" / example.directory, directory / example.directory, ignore=GENERATED))
+    copy = directory / example.directory
+    # With the times of the originals, Cargo could take another clone's build for this one.
+    shutil.copytree(ROOT / "examples" / example.directory, copy, ignore=GENERATED, copy_function=shutil.copy)
     environment = os.environ | cache_variables(program)
     _CACHE.mkdir(parents=True, exist_ok=True)
     with (_CACHE / f"{program}.lock").open("w") as lock:

@@ -12,7 +12,7 @@ from tests.support.requirements import INSTALLABLE, Requirement
 
 _SERVER_FIXTURES: Final = frozenset({"apiserver_session", "http_server", "running_server", "ui"})
 _PROGRAM_FIXTURES: Final = {"etcd": Requirement.ETCD, "browser": Requirement.CHROMIUM, "kubectl": Requirement.KUBECTL}
-_BY_REASON: Final = {requirement.reason: requirement for requirement in INSTALLABLE}
+_INSTALLABLE_BY_REASON: Final = {requirement.reason: requirement for requirement in INSTALLABLE}
 _SLOW_MODULE: Final = re.compile(
     r"(?m)^pytestmark = (\[[^]]*)?(pytest\.mark\.slow|needs_(etcd|flux|helm|kubectl|kustomize))\b"
 )
@@ -24,10 +24,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
 
 
-def programs_of(item: pytest.Item) -> set[Requirement]:
+def installed_needs(item: pytest.Item) -> set[Requirement]:
     """Return the programs and data that a test needs, and that ``make test`` does not install."""
     reasons = (mark.kwargs.get("reason") for mark in item.iter_markers("skipif"))
-    needed = {_BY_REASON[reason] for reason in reasons if reason in _BY_REASON}
+    needed = {_INSTALLABLE_BY_REASON[reason] for reason in reasons if reason in _INSTALLABLE_BY_REASON}
     return needed | {_PROGRAM_FIXTURES[name] for name in _PROGRAM_FIXTURES.keys() & item.fixturenames}
 
 
@@ -41,7 +41,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
-    if not _SERVER_FIXTURES.isdisjoint(item.fixturenames) or programs_of(item):
+    if not _SERVER_FIXTURES.isdisjoint(item.fixturenames) or installed_needs(item):
         item.add_marker(pytest.mark.slow)
 
 
@@ -51,7 +51,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     plan = json.loads(path.read_bytes())
     kept, left_out = [], []
     for item in items:
-        group = ci_plan.group_of(item.nodeid, [requirement.name for requirement in programs_of(item)])
+        group = ci_plan.group_of(item.nodeid, [requirement.name for requirement in installed_needs(item)])
         is_left_out = group in plan["left_out"] and not any(path in item.nodeid for path in plan["changed"])
         (left_out if is_left_out else kept).append(item)
     config.hook.pytest_deselected(items=left_out)

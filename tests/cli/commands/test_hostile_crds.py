@@ -6,7 +6,6 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 from contextlib import contextmanager, suppress
 from functools import reduce
 from pathlib import Path
@@ -134,12 +133,12 @@ def run_bounded(arguments):
     limits = resource.getrlimit(resource.RLIMIT_DATA)
     if sys.platform == "linux":
         resource.setrlimit(resource.RLIMIT_DATA, (psutil.Process().memory_info().data + 2**31, limits[1]))
-    limit = time.process_time() + TIMEOUT
+    limit = sum(os.times()[:4]) + TIMEOUT
     try:
         result = run(arguments)
     finally:
         resource.setrlimit(resource.RLIMIT_DATA, limits)
-    assert time.process_time() < limit
+    assert sum(os.times()[:4]) < limit
     return result
 
 

@@ -120,6 +120,7 @@ async def test_dependents_outlive_their_owner_by_the_delay(cluster: Cluster, pol
         await asyncio.sleep(0.01)
     assert time.monotonic() - start >= 0.5
     assert await cluster.remaining() == []
+    assert any(0.02 < seconds <= 0.5 for seconds in sleeps)
     assert sum(0.4 < seconds <= 0.5 for seconds in sleeps) < 4 * GarbageCollector.workers  # not one for each
     assert cluster.collector._due == {}
     await cluster.collector.stop()

@@ -168,4 +168,5 @@ def test_the_waits_of_many_deletions_do_not_add_up(server, extension, monkeypatc
     server.request("DELETE", "/api/v1/namespaces/default/secrets?propagationPolicy=Foreground")
     wait_until(lambda: not server.list("Secret"))
     assert time.monotonic() - start >= 1
+    assert any(0 < seconds <= 1 for seconds in sleeps)
     assert sum(0.9 < seconds <= 1 for seconds in sleeps) < rounds * collector.GarbageCollector.workers / 2
