@@ -168,3 +168,9 @@ def test_the_object_that_leads_to_a_crd_is_deleted_only_when_its_custom_resource
         run.perform(2)
         timer.join()
         assert (len(shops), run.server.list("Shop")) == (1, [])
+
+
+def test_an_operator_that_is_still_starting_is_not_at_rest() -> None:
+    with new_run(files([CRD], [CART]), "sleep 600") as run:
+        run.operator.start(run.cluster.release)
+        assert [run.poll().is_active for _ in range(3)] == [True] * 3
