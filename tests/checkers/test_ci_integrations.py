@@ -198,7 +198,7 @@ def test_exec_workflow(tmp_path: Path, installed: Job) -> None:
     check_workflow("e2e", Job(tmp_path, os.environ), installed, {"e2e.sh": "kubectl get shirt missing"})
 
 
-@pytest.mark.slow
+@examples.needs("go")
 @pytest.mark.timeout(300, func_only=True)
 def test_uvx_runs_a_suite_with_the_tagged_revision(tmp_path: Path, go_example: Path) -> None:
     shutil.copytree(go_example, ".", dirs_exist_ok=True)
