@@ -138,7 +138,7 @@ def test_hooks_run_again_only_if_one_has_changed(apiserver: Server) -> None:
     assert uids[0] == uids[1] != uids[2]
 
 
-def test_a_crd_that_serves_no_version_is_removed_with_its_objects(apiserver: Server) -> None:
+def test_a_crd_that_serves_no_version_is_removed_although_it_has_objects(apiserver: Server) -> None:
     files = Files(apiserver)
     files.save(placed("a.yaml", make_crd(), crontab(replicas=2)))
     files.save(placed("a.yaml", make_crd(version(served=False))))

@@ -99,12 +99,12 @@ def test_a_kubeconfig_that_a_command_has_written_is_kept(home: Path, decoy: Deco
 @pytest.mark.slow
 def test_git_has_the_users_settings_and_cannot_change_them(home: Path, decoy: Decoy) -> None:
     decoy.write_kubeconfig(home / ".kube/config")
-    settings = '[include]\npath = name\n[includeIf "gitdir:~/work/"]\n\tpath = "~/address"\n[core]\neditor = vi\n'
-    files = {".gitconfig": settings, "name": "[user]\nname = Ann", "address": "[user]\nemail = ann@work"}
+    settings = '[include]\npath = name\n[includeIf "gitdir:~/office/"]\n\tpath = "~/address"\n[core]\neditor = vi\n'
+    files = {".gitconfig": settings, "name": "[user]\nname = Ann", "address": "[user]\nemail = ann@office"}
     for name, content in files.items():
         (home / name).write_text(content)
     script = """
-        git init -q work && cd work && git config user.name && git config user.email && git config --global core.editor
+        git init -q office && cd office && git config user.name && git config user.email && git config --global core.editor
         git config --global core.editor ed
         HOME=$PWD git config --global user.name Test
     """
@@ -113,7 +113,7 @@ def test_git_has_the_users_settings_and_cannot_change_them(home: Path, decoy: De
         with cover() as covered:
             environment = covered.for_child(os.environ)
             outputs.append(subprocess.check_output(["sh", "-ec", script], cwd=home, env=environment, text=True))
-    assert outputs == ["Ann\nann@work\nvi\n", "Ann\nann@work\ned\n"]
+    assert outputs == ["Ann\nann@office\nvi\n", "Ann\nann@office\ned\n"]
     assert (home / ".gitconfig").read_text() == settings
 
 
