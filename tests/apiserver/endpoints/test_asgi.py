@@ -29,7 +29,7 @@ async def url() -> AsyncIterator[str]:
     await registry.start(CRDControllers(registry))
     application = Application(registry, Authenticator({"t": User("admin", ("system:masters",))}), AlwaysAllow())
     listening = socket.create_server(("127.0.0.1", 0))
-    server = uvicorn.Server(uvicorn.Config(application, log_level="error"))
+    server = uvicorn.Server(uvicorn.Config(application, ws="none", log_level="error"))
     serving = asyncio.create_task(server.serve([listening]))
     await eventually(lambda: server.started)
     yield f"http://127.0.0.1:{listening.getsockname()[1]}"
