@@ -161,10 +161,28 @@ def test_the_summary_asks_for_a_sample_of_an_opaque_field():
     assert "not exercised in" not in summary
 
 
-def test_the_summary_names_only_the_versions_that_are_not_served():
-    write("crd.json", manifest(version(SIZE, served=False), version(SIZE, "v2")))
-    hints = [line for line in run("versions test crd.json").output.splitlines() if "does not serve" in line]
-    assert hints == ["widgets.example.com does not serve v1, so no objects were written in it"]
+@pytest.mark.parametrize("stored", [[], ["v1"], ["v2", "v1"]])
+def test_an_unserved_version_is_tested_with_its_samples(stored):
+    crd = manifest(version(SIZE), version(LOSSY, "v2", served=False))
+    write("crd.json", crd | {"status": {"storedVersions": stored}})
+    write("old.json", widget({"sise": 1}) | {"apiVersion": "example.com/v2"})
+    result = run("versions test crd.json old.json")
+    assert result.exit_code == 1
+    assert "spec.tls.host: lost in v2 -> v1 -> v2 [value-lost]" in result.output
+    assert "old.json: unknown fields were pruned: spec.sise" in result.output
+
+
+def test_the_report_says_why_no_object_was_generated():
+    write("crd.json", crd_with(*[struct({"never": integer("false")}, required=["never"])] * 2, required=("spec",)))
+    output = run("versions test crd.json").output
+    assert "cannot generate a valid Widget in example.com/v1: spec.never: Invalid value" in output
+    assert "fix: Add a valid object in v1 to the input." in output
+    assert "other findings" not in output
+
+
+def test_the_summary_says_once_why_a_field_was_not_exercised():
+    (hint,) = [line for line in run("versions test gap.json").output.splitlines() if "cannot generate" in line]
+    assert hint.startswith("cannot generate a valid object with v1 spec.never: spec.never: Invalid value")
 
 
 def test_only_an_object_of_another_kind_is_skipped():

@@ -278,6 +278,13 @@ class InternalCRD(CRD):
         """Return the internal form of a CRD that a user has got from `load`."""
         return cls(crd._stored, crd.warnings)  # noqa: SLF001 (a member of the base class)
 
+    def serving_all(self) -> InternalCRD:
+        """Return a copy that serves every version, so that an object can be validated in any of them."""
+        spec = self._stored.spec | {"versions": [version.raw | {"served": True} for version in self._stored.versions]}
+        stored = model.CRD(self._stored.raw | {"spec": spec}, 0, self.kube)
+        stored.reuse_compiled(self._stored)
+        return InternalCRD(stored, self.warnings)
+
     @property
     def stored(self) -> model.CRD:
         """The server's own representation of the CRD."""

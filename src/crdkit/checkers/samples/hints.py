@@ -75,7 +75,7 @@ class Hints:
             match node:
                 case ast.Select(field=name) | ast.Call(function="_?._", arguments=[_, ast.Literal(value=str(name))]):
                     self.fields.add(unescape(name) or name)
-                case ast.Call(function="matches", arguments=[*_, ast.Literal(value=str(pattern))]):
+                case ast.Call(function="matches" | "find" | "findAll", arguments=[*_, ast.Literal(value=str(pattern))]):
                     self.patterns.append(pattern)
                 case ast.Literal(value=value) if type(value) in (str, int, float):
                     self.constants.append(value)

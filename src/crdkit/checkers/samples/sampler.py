@@ -1,6 +1,7 @@
 """Generates sample custom resources for a CRD, and checks that the API server would accept them."""
 
 from dataclasses import replace
+from functools import cached_property
 from typing import Final
 
 from crdkit.apimachinery.meta import paths
@@ -8,10 +9,11 @@ from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.dry_run.crd import InternalCRD
-from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, says_rules_were_skipped
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.samples.generator import Choices, Generator
 from crdkit.checkers.samples.nodes import Node
+from crdkit.checkers.samples.obstacles import without_obstacles
 
 
 class SampleError(ValueError):
@@ -67,10 +69,9 @@ class Sampler:
 
         Raises `SampleError` if no valid object is found.
         """
-        failure = f"cannot generate a valid {self.crd.kind} in {self.version.api_version}"
         if self.root.is_oversized:
-            raise SampleError(f"{failure}: the smallest one is too large")
-        if full:
+            candidates = []
+        elif full:
             candidates = [self.embed(ROOT, self.generator.full(self.root))]
         else:
             # An object without a spec is often valid, but shows nothing.
@@ -79,10 +80,36 @@ class Sampler:
         for obj in candidates:
             if self.version.has_status:
                 obj.pop("status", None)
-            result = self.write(obj)
-            if result.accepted:
+            if self.write(obj).accepted:
                 return obj
-        raise SampleError(f"{failure}: {result.message}")
+        raise SampleError(self.failure())
+
+    def failure(self) -> str:
+        """Return the message that no valid custom resource was found, with the reason if that is known."""
+        message = f"cannot generate a valid {self.crd.kind} in {self.version.api_version}"
+        return ": ".join(filter(None, (message, self.obstacles(ROOT))))
+
+    def obstacles(self, path: FieldPath) -> str:
+        """Return the errors that the generator cannot avoid in an object that sets the field at ``path``, or ""."""
+        if self.root.is_oversized:
+            return "the smallest one is too large"
+        root = self._relaxed_root
+        node = root.find(path)
+        assert node is not None
+        generator = Generator(root, self.version.api_version, self.crd.kind, Choices())
+        errors = self.errors(deep_copy(generator.embed(root, path, generator.minimal(node))))
+        return "; ".join(str(error) for error in errors if not says_rules_were_skipped(error))
+
+    @cached_property
+    def _relaxed_root(self) -> Node:
+        return without_obstacles(self.root, self.version.api_version, self.crd.kind)
+
+    def errors(self, obj: JsonObject) -> list[ValidationError]:
+        """Return the errors for creating an object, or else for writing its status if that is a subresource."""
+        created = self.write(obj)
+        if created.object is None or "status" not in obj or not self.version.has_status:
+            return created.errors
+        return self.write(obj, created.object, "status").errors
 
     def embed(self, path: FieldPath, value: Json) -> JsonObject:
         """Generate a small custom resource that has ``value`` at the field ``path``. It may be invalid."""

@@ -64,6 +64,7 @@ _COMMON_STRINGS: Final = (
     ),
     *(_FORMAT_EXAMPLES[name] for name in ("duration", "hostname", "uri", "ipv4", "ipv6", "cidr")),
 )
+_IMAGES: Final = ("example.com/name:1.0.0", f"example.com/name@sha256:{'0123456789abcdef' * 4}")
 _UNUSUAL_STRINGS: Final = ("", "Not valid!")
 _AMOUNT: Final = re.compile(r"([0-9]{1,18})([.a-zA-Z][.0-9a-zA-Z]{0,16}|)")
 """A quantity, duration or version that a rule may compare with, such as ``1Mi``."""
@@ -123,6 +124,9 @@ def _strings(schema: Structural, hints: Hints) -> Iterator[str]:
     for pattern in hints.patterns:
         seeds += _matching_strings(pattern)
         yield from _matching_strings(pattern)
+    if len(hints.patterns) > 1:  # Each pattern may be about one part, such as the registry or the tag of an image.
+        yield from _IMAGES
+        yield from map("".join, zip(*map(_matching_strings, hints.patterns), strict=False))
     for match in filter(None, map(_AMOUNT.fullmatch, hints.strings)):
         yield from (f"{int(match[1]) + offset}{match[2]}" for offset in (1, -1))
     yield from _UNUSUAL_STRINGS

@@ -254,7 +254,7 @@ def test_a_time_limit_before_the_first_object_is_an_error():
 
 def test_an_unserved_storage_version_is_on_the_route():
     crd = crdkit.load(manifest(version(SIZE, served=False), version(LOGIN, "v2")))
-    assert found(crdkit.check_conversion(crd)) == {("value-lost", "spec.host"), ("value-lost", "spec.user")}
+    assert found(crdkit.check_conversion(crd)) == {("value-lost", f"spec.{name}") for name in ("host", "user", "size")}
 
 
 def test_a_schema_without_fields_can_be_tested():

@@ -129,7 +129,7 @@ class Results:
             try:
                 for test in tests:
                     test.add_sample(document.value)
-                    if unknown := test.crd.admit(document.value).unknown_fields:
+                    if unknown := test.writable.admit(document.value).unknown_fields:
                         self._report.add_hint(f"{document.file}: unknown fields were pruned: {abbreviate(unknown)}")
             except ValueError as error:
                 raise NoInput(f"{document.file}:{document.line()}: {error}") from error
@@ -194,7 +194,7 @@ class Results:
             finding.message,
             finding.rule,
             rule.why,
-            rule.fix,
+            record.fix or rule.fix,
             place=file.removeprefix(f"{Path.cwd()}{os.sep}"),
             details=record.details,
             repeated=record.repeated,
@@ -212,7 +212,7 @@ def _is_ignored(field: FieldPath, patterns: Sequence[FieldPath]) -> bool:
 
 
 def _add_gaps(report: Report, target: _TestedCRD, ignored_fields: Sequence[FieldPath]) -> None:
-    """Add to the report the fields of a CRD that were not exercised, and the versions that were not written in."""
+    """Add to the report the fields of a CRD that were not exercised, with the reason if that is known."""
     missing = [label for label, field in target.test.not_exercised.items() if not _is_ignored(field, ignored_fields)]
     if missing:
         report.partial[target.subject] = [Unchecked(Reason.NOT_EXERCISED, field) for field in missing]
@@ -221,6 +221,7 @@ def _add_gaps(report: Report, target: _TestedCRD, ignored_fields: Sequence[Field
         report.add_hint(f"not exercised in {name}: {abbreviate(declared, _LISTED_FIELDS)}")
     if opaque := [label for label in missing if label in target.test.opaque]:
         report.add_hint(f"only made-up content in {name}: {abbreviate(opaque)}; add a sample that sets these fields")
-    for version in target.test.crd.stored.versions:
-        if not version.served:
-            report.add_hint(f"{name} does not serve {version.name}, so no objects were written in it")
+    obstacles = {target.test.obstacles.get(label): label for label in reversed(missing)}
+    for errors, label in reversed(obstacles.items()):
+        if errors:
+            report.add_hint(f"cannot generate a valid object with {label}: {errors}; add a sample that sets the field")

@@ -129,7 +129,7 @@ class ProblemType(enum.Enum):
     NOT_TESTED = (
         Severity.ERROR,
         "The conversion may have problems that this report does not show.",
-        "Fix the other findings first, or add an object that can be converted to the input.",
+        "Remove the cause that the message names, and run the test again.",
     )
     TIME_LIMIT = (
         Severity.WARNING,
@@ -156,6 +156,7 @@ FAILURES: Final = (
 """The rules for a conversion that returns no usable object."""
 RULES: Final = {rule.id: rule for rule in ProblemType}
 _STEP_TEXTS: Final = {
+    "serve": "serve {}, as an earlier release did",
     "store": "make {} the storage version",
     "create": "create the object in {}",
     "get": "read it in {}",
@@ -173,10 +174,11 @@ class Step:
     If the CRD has a status subresource, a step that writes the object also writes its status.
     """
 
-    action: Literal["store", "create", "get", "update", "copy", "label", "apply"]
+    action: Literal["serve", "store", "create", "get", "update", "copy", "label", "apply"]
     """``"create"`` creates the object, ``"get"`` reads it, and ``"update"`` reads it and writes it back.
     ``"copy"`` reads the object and creates a copy with another name, ``"label"`` adds a label, and ``"apply"`` is a
-    server-side apply. ``"store"`` changes the CRD, so that ``version`` is its storage version."""
+    server-side apply. ``"store"`` changes the CRD, so that ``version`` is its storage version, and ``"serve"``
+    changes it so that ``version`` is served."""
     version: str
     """The version in which the client acts, such as ``"v1"``."""
     object: JsonObject | None = None

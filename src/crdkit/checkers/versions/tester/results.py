@@ -69,6 +69,8 @@ class FindingRecord(NamedTuple):
     """After `one_per_cause`, the fields of the other findings in the group."""
     repeated: tuple[str, ...] = ()
     """The names of the ``details`` that a text report leaves out, because they only repeat the message."""
+    fix: str = ""
+    """The advice for this finding, if it is not that of its rule."""
 
     @property
     def details(self) -> JsonObject:

@@ -91,6 +91,8 @@ class RoundTripTest:
         self._samples = round_trip.in_first_version(samples)
         self.generator: Final = ObjectGenerator(round_trip.source, seed, self._samples, round_trip.unions)
         self.counterexamples: Final[dict[Key, Counterexample]] = {}
+        self.has_valid_object = False
+        """Whether there was a valid object to send, be it a sample or a generated object."""
         self.converted = 0
         """The number of objects that came back."""
         self.equivalent: Final[set[FieldPath]] = set()
@@ -293,6 +295,7 @@ class RoundTripTest:
         Return False if the caller should generate another object in its place: if the conversion fails, or if the
         object turns out to set two members of a union. ``is_generated`` is False for a sample.
         """
+        self.has_valid_object = True
         conversions = await self.round_trip.run(obj)
         if conversions.failure:
             await self._explain(obj, conversions.failure, is_generated=is_generated)

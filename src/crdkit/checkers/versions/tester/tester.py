@@ -26,7 +26,7 @@ from crdkit.checkers.report.findings import Severity, field_text
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.convert.conversions import TimedConverter, Unreachable
-from crdkit.checkers.versions.tester.convert.round_trips import RoundTrip, write_errors
+from crdkit.checkers.versions.tester.convert.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.grouping import Confirmed, group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Counterexample, Problem, ProblemType
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport, FindingRecord
@@ -44,6 +44,8 @@ It bounds the work for a huge number of findings. Beyond it, only `_MAX_UNGROUPE
 """
 _MAX_UNGROUPED: Final = 10
 """How many findings are reported if grouping them takes too long."""
+_EXPLAINED_FIELDS: Final = 10
+"""For how many fields of a version that were not exercised the test looks for the reason. It only bounds the work."""
 _SAMPLE_METADATA: Final = ("name", "namespace", "labels", "annotations")
 """The metadata that is kept of a user's object. An object from a cluster also has a UID and other system fields."""
 
@@ -66,7 +68,7 @@ def check_conversion(
     the test, the report has a finding that says so.
 
     Raises `NeedsWebhook` if the CRD has a webhook and ``using`` is missing. Raises `ValueError` if the CRD has only one
-    version in use, or if one of ``objects`` is not valid in a served version.
+    version or serves none, or if one of ``objects`` is not valid in its version.
     """
     if using is None and crd.uses_webhook:
         raise NeedsWebhook(f"{crd.name} converts with a webhook")
@@ -116,12 +118,18 @@ def enforce_limits(deadline: float) -> AbstractContextManager[None]:
 
 
 class ConversionTest:
-    """The test of the conversion between the versions of a CRD that are served or stored."""
+    """The test of the conversion between the versions of a CRD.
+
+    Objects may still be stored in any version that the CRD lists, so the unserved ones are tested too. The
+    ``status.storedVersions`` of a manifest would speak for one cluster at most, and is not read.
+    """
 
     def __init__(self, crd: InternalCRD) -> None:
         self.crd: Final = crd
-        in_use = [version for version in crd.stored.versions if version.served or version.storage]
-        self._samplers = {version.name: Sampler(crd, version.name) for version in in_use}
+        self.writable: Final = crd.serving_all()
+        """The CRD as it validates the objects of any version, served or not."""
+        self._samplers = {name: Sampler(self.writable, name) for name in self.writable.versions}
+        self._unserved = self._samplers.keys() - crd.versions
         self._samples: list[JsonObject] = []
         self.round_trip_tests: dict[tuple[str, ...], RoundTripTest] = {}
         """The test of each round trip, by the names of its versions, such as ``("v1", "v2", "v1")``."""
@@ -136,6 +144,8 @@ class ConversionTest:
         """
         self.opaque: set[str] = set()
         """The labels in `not_exercised` of the fields with unknown content, which only a user's object can supply."""
+        self.obstacles: dict[str, str] = {}
+        """For some labels in `not_exercised`, the errors that every generated object with that field has."""
         self.unreachable = ""
         """The error of a webhook that has never responded."""
 
@@ -147,18 +157,16 @@ class ConversionTest:
     @property
     def total_steps(self) -> int:
         """About how often `run` advances the progress."""
-        return sum(count_steps(self._samplers[name].root) * self._count_round_trips(name) for name in self.crd.versions)
+        return sum(count_steps(self._samplers[name].root) * self._count_round_trips(name) for name in self._samplers)
 
     def add_sample(self, obj: JsonObject) -> None:
-        """Add one of the user's objects. Raises `ValueError` unless a client could write it."""
+        """Add one of the user's objects. Raises `ValueError` unless it is valid in its version."""
         version = self.crd.stored.require_version(str(obj.get("apiVersion") or ""))
-        if not version.served:
-            raise ValueError(f"{version.name} is not served")
         kept = {name: value for name in _SAMPLE_METADATA if (value := value_at(obj, "metadata", name))}
         sample = obj | {"metadata": {"name": "example"} | kept}
-        if errors := write_errors(self._samplers[version.name], sample):
+        if errors := self._samplers[version.name].errors(sample):
             raise ValueError(f"not valid in {version.name}: {errors[0]}")
-        self._samples.append(self.crd.prune(sample))
+        self._samples.append(self.writable.prune(sample))
 
     def _round_trips(self) -> Iterator[tuple[str, ...]]:
         """Yield the names of the versions on each round trip. With many versions, there are too many for a list.
@@ -166,18 +174,27 @@ class ConversionTest:
         An object goes from each served version to each other version and back, as in v1, v2, v1. If neither of the two
         is the storage version, a server takes the object through the storage version, so v1, v3, v2, v3, v1 is tested
         too.
+
+        An object that is still stored in an unserved version is converted straight to the version of its reader. No
+        object enters such a version, unless it is the storage version, so it need not hold the fields of the others.
         """
+        served = self.crd.versions
         storage = self.crd.stored.storage_version.name
-        for source, other in product(self.crd.versions, self._samplers):
-            if other != source:
-                yield source, other, source
-        for source, other in product(self.crd.versions, self._samplers):
+        in_use = [name for name in self._samplers if name not in self._unserved or name == storage]
+        for source in self._samplers:
+            for other in served if source in self._unserved else in_use:
+                if other != source:
+                    yield source, other, source
+        for source, other in product(served, served):
             if other != source and storage not in (source, other):
                 yield source, storage, other, storage, source
 
     def _count_round_trips(self, source: str) -> int:
-        """Return the number of `_round_trips` that start in a served version."""
-        direct = len(self._samplers) - 1
+        """Return the number of `_round_trips` that start in a version."""
+        served = len(self.crd.versions)
+        if source in self._unserved:
+            return served
+        direct = served - 1 if self.crd.stored.storage_version.served else served
         return direct if self._samplers[source].version.storage else 2 * direct - 1
 
     async def run(self, converter: Converter, deadline: float, progress: Progress = NO_PROGRESS, seed: int = 0) -> None:
@@ -185,10 +202,8 @@ class ConversionTest:
         tests = self.round_trip_tests.values()
         try:
             await self._run_tests(converter, seed, deadline, progress)
-            silent = [test.round_trip.name for test in tests if not test.converted]
-            self._gaps = (
-                [_gap(ProblemType.NOT_TESTED, f"no object came back from {abbreviate(silent)}")] if silent else []
-            )
+            self._gaps = list(self._silent_round_trips())
+            self._find_obstacles(deadline)
         except limits.OutOfTime:
             if any(test.round_trip.converter.has_hung for test in tests):
                 self._gaps = [
@@ -209,7 +224,7 @@ class ConversionTest:
         for names in self._round_trips():
             timed = TimedConverter(converter, deadline, progress)
             timed.check_time()
-            round_trip = RoundTrip([self._samplers[name] for name in names], timed)
+            round_trip = RoundTrip([self._samplers[name] for name in names], timed, self._unserved)
             tests[names] = RoundTripTest(round_trip, self._samples, seed, progress)
             await tests[names].run_random()
         self._has_tried_all_round_trips = True
@@ -218,10 +233,32 @@ class ConversionTest:
         for (source, other, *rest), test in tests.items():
             reverse = tests.get((other, source, other))
             # Applies and edits need a direct round trip, such as v1, v2, v1, between two served versions.
-            if reverse and rest == [source]:
+            if reverse and rest == [source] and self._unserved.isdisjoint((source, other)):
                 await test.run_applies()
                 await test.run_edits(reverse)
                 await test.run_edits(test)
+
+    def _silent_round_trips(self) -> Iterator[FindingRecord]:
+        """Yield the gaps for the versions without a valid object, and for the round trips on which all objects fail."""
+        silent = [test for test in self.round_trip_tests.values() if not test.converted]
+        for source in dict.fromkeys(test.round_trip.source for test in silent if not test.has_valid_object):
+            fix = f"Add a valid object in {source.version.name} to the input. The test then uses its values."
+            yield _gap(ProblemType.NOT_TESTED, source.failure())._replace(fix=fix)
+        if failing := [test.round_trip.name for test in silent if test.has_valid_object]:
+            fix = "Fix the other findings first, or add an object that can be converted to the input."
+            yield _gap(ProblemType.NOT_TESTED, f"no object came back from {abbreviate(failing)}")._replace(fix=fix)
+
+    def _find_obstacles(self, deadline: float) -> None:
+        """Fill `obstacles` for the first fields of each version that no object has set, as long as there is time."""
+        for name, sampler in self._samplers.items():
+            tests = [test for test in self.round_trip_tests.values() if test.round_trip.source is sampler]
+            exercised = {field for test in tests for field in test.generator.exercised}
+            if not any(test.converted for test in tests):
+                continue  # A gap has the reason.
+            leaves = (field for field, node in sampler.root.descendants() if not (node.subfields or node.is_opaque))
+            for field in islice((field for field in leaves if field not in exercised), _EXPLAINED_FIELDS):
+                if time.monotonic() < deadline:
+                    self.obstacles[_label(name, field)] = sampler.obstacles(field)
 
     def report(self, records: list[FindingRecord]) -> ConversionReport:
         """Return the report with the findings in ``records``, the coverage, and a finding if the test is incomplete."""
@@ -256,9 +293,11 @@ class ConversionTest:
             changed_form.update((name, field) for field in test.equivalent)
         exercised = []
         equivalent = []
-        for name in self.crd.versions:
-            for field, node in self._samplers[name].root.descendants():
-                label = f"{name} {format_path(field)}"
+        for name, sampler in self._samplers.items():
+            if not self._count_round_trips(name):
+                continue  # The only version in use is never the source. The unserved versions convert to it and back.
+            for field, node in sampler.root.descendants():
+                label = _label(name, field)
                 if (name, field) in changed_form:
                     equivalent.append(label)
                 if node.subfields:
@@ -270,6 +309,10 @@ class ConversionTest:
                     if node.is_opaque:
                         self.opaque.add(label)
         return exercised, list(self.not_exercised), equivalent
+
+
+def _label(version: str, field: FieldPath) -> str:
+    return f"{version} {format_path(field)}"
 
 
 def _gap(rule: ProblemType, message: str, result: str = "", severity: Severity = Severity.ERROR) -> FindingRecord:

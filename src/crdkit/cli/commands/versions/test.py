@@ -55,9 +55,9 @@ def test(
     This command is experimental: it rests on heuristics, and any release can change it. It cannot know whether a loss
     is intended.
 
-    Generates objects in every served version, and sends them to each other version and back. Custom resources in the
-    input are tested too. A CRD's conversion webhook is called unless --using is given. Its Service needs
-    --service-resolver, and its URL needs --allow-remote.
+    Generates objects in every version, served or not, and sends them to each served or storage version and back.
+    Custom resources in the input are tested too. A CRD's conversion webhook is called unless --using is given. Its
+    Service needs --service-resolver, and its URL needs --allow-remote.
 
     Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
 

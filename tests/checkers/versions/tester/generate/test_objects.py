@@ -6,7 +6,6 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.convert.round_trips import write_errors
 from crdkit.checkers.versions.tester.generate.cases import untested
 from crdkit.checkers.versions.tester.generate.elements import root_element
 from crdkit.checkers.versions.tester.generate.objects import FULL, ObjectGenerator
@@ -35,7 +34,7 @@ def generator():
 def test_no_two_values_in_a_full_object_are_equal(generator):
     obj = generator.random(FULL._replace(several=1.0))
     values = [element.value for element in root_element(generator.root, obj).walk() if not element.node.subfields]
-    assert write_errors(generator.sampler, obj) == []
+    assert generator.sampler.errors(obj) == []
     assert len(values) == len(set(values)) >= 10
 
 

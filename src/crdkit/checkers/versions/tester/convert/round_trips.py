@@ -5,7 +5,7 @@ client would read it after one of the conversions. This module also validates th
 and says which requests make a real server take the same round trip.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import field
 from itertools import pairwise
 from typing import Final, NamedTuple
@@ -20,7 +20,6 @@ from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.conversion.converter import convert_and_prune
 from crdkit.checkers.comparison import Difference, compare_resources
-from crdkit.checkers.dry_run.result import ValidationError
 from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.convert.conversions import TimedConverter
@@ -59,21 +58,15 @@ class RoundTripResult:
     failure: Failure | None = None
 
 
-def write_errors(sampler: Sampler, obj: JsonObject) -> list[ValidationError]:
-    """Return the server's errors for creating an object, or else for writing its status if that is a subresource."""
-    created = sampler.write(obj)
-    if created.object is None or "status" not in obj or not sampler.version.has_status:
-        return created.errors
-    return sampler.write(obj, created.object, "status").errors
-
-
 class RoundTrip:
     """The versions through which an object goes, such as v1, v2 and v1 again.
 
-    ``samplers`` has a `Sampler` for each of these versions, which knows its schema and can validate a write.
+    ``samplers`` has a `Sampler` for each of these versions, which knows its schema and can validate a write. That
+    includes the versions named in ``unserved``, which no client can use.
     """
 
-    def __init__(self, samplers: list[Sampler], converter: TimedConverter) -> None:
+    def __init__(self, samplers: list[Sampler], converter: TimedConverter, unserved: Collection[str] = ()) -> None:
+        self._unserved = unserved
         self.samplers: Final = samplers
         self.converter: Final = converter
         self.source: Final = samplers[0]
@@ -86,7 +79,7 @@ class RoundTrip:
     def accepts(self, obj: JsonObject) -> bool:
         """Return whether an object is valid in the first version and respects the unions. Raises `OutOfTime`."""
         self.converter.check_time()
-        return self.unions.allow(obj) and not write_errors(self.source, obj)
+        return self.unions.allow(obj) and not self.source.errors(obj)
 
     def in_first_version(self, objects: Iterable[JsonObject]) -> list[JsonObject]:
         """Return the ``objects`` that are in the version with which the round trip starts."""
@@ -162,7 +155,7 @@ class RoundTrip:
         """Yield a problem for each error that a client would get for creating a copy of the `first_result`."""
         target = self.samplers[self._first_served()]
         result = self.first_result(conversions)
-        errors = [(result.find(error.path), error) for error in write_errors(target, result.value)]
+        errors = [(result.find(error.path), error) for error in target.errors(result.value)]
         if not errors:
             return
         original = root_element(self.source.root, self.decode(obj))
@@ -184,13 +177,17 @@ class RoundTrip:
 
     def _first_served(self) -> int:
         """Return the position of the first served version after the start of the round trip."""
-        return next(index for index, version in enumerate(self.versions) if index and version.served)
+        return next(
+            index for index, version in enumerate(self.versions) if index and version.name not in self._unserved
+        )
 
     def steps(self, rule: ProblemType) -> tuple[Step, ...]:
         """Return the requests with which a client runs into a problem that this round trip has found."""
         source = self.versions[0].name
         steps = [*self.storage_steps(), Step("create", source)]
-        if rule is ProblemType.RESULT_PRUNED and self.versions[1].served:
+        if source in self._unserved:
+            steps.insert(0, Step("serve", source))
+        if rule is ProblemType.RESULT_PRUNED and self.versions[1].name not in self._unserved:
             return *steps, Step("label", self.versions[1].name), Step("apply", source)
         if rule in (ProblemType.RESULT_REJECTED, ProblemType.STRICTER_SCHEMA, ProblemType.INVALID_RESULT):
             return *steps, Step("copy", self.versions[self._first_served()].name)
