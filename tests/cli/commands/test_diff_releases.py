@@ -170,3 +170,13 @@ def test_unused_patches_are_not_mentioned():
     write({"crd/kustomization.yaml": {"resources": ["a.yaml"]}, "crd/a.yaml": OLD, "crd/patches/b.yaml": patch})
     assert "patch that no kustomization uses" in run("cost crd").stderr
     assert run("diff crd crd").output == "1 CRD compared: no changes\n"
+
+
+def test_a_rule_that_one_version_lacks_needs_review():
+    strict = version(struct({"size": integer("self == oldSelf")}))
+    write({"old.yaml": manifest(strict), "new.yaml": manifest(strict, version(struct({"size": integer()}), "v2"))})
+    result = run("diff old.yaml new.yaml")
+    assert result.exit_code == 0
+    assert "spec.size: v2 lacks the rule `self == oldSelf` of v1" in result.output
+    assert "# Accepted in v2, but in v1 rejected: spec.size" in result.output
+    assert [run(f"diff {old}.yaml new.yaml --fail-on warning").exit_code for old in ("old", "new")] == [1, 0]

@@ -60,6 +60,8 @@ class Proof:
     outcome: str
     old_object: JsonObject | None = None
     subresource: str = ""
+    contrast: str = "before, now"
+    """The words between "Accepted" and the ``outcome``. They differ if the example compares two versions of one CRD."""
 
 
 @record
@@ -155,6 +157,8 @@ class Difference:
     affects_storage: bool = False
     """Whether the change needs review even if it breaks nothing, because it alters stored values or their managers."""
     aspect: Aspect = Aspect.CONSTRAINT
+    unproven_rules: tuple[str, ...] = ()
+    """The expressions of the added CEL rules that the old schema does not provably guarantee."""
 
 
 def version_path(name: str) -> FieldPath:

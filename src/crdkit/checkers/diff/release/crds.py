@@ -2,7 +2,7 @@
 
 This module reports the changes to the CRD as a whole: its names, its storage settings, and the versions that it gains
 or loses. It also finds what clients cannot use in an added version or an added list. `versions` compares each version
-that stays, and `mismatches` checks that the versions still fit each other.
+that stays, and `mismatches` and `rule_gaps` check that the versions still fit each other.
 
 A `Sampler` stands for one version of one CRD, and has that version's schema as ``root``.
 """
@@ -19,6 +19,7 @@ from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.diff.changes import Aspect, CRDChange, Proof, Verdict, compatible_if, version_path
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.release.mismatches import new_mismatches
+from crdkit.checkers.diff.release.rule_gaps import new_rule_gaps
 from crdkit.checkers.diff.release.versions import (
     SCALE,
     STATUS_SUBRESOURCE,
@@ -71,7 +72,7 @@ def diff_crds(
             problems += _missing_settings(old, Sampler(new, name))
         problems += _added_sets(old, Sampler(new, name))
     problems += new_mismatches(old, new, [*changes, *problems])
-    return [*changes, *problems, *_added_versions(old, new, problems)]
+    return [*changes, *problems, *_added_versions(old, new, problems), *new_rule_gaps(old, new)]
 
 
 def diff_versions(crd: InternalCRD, old: str, new: str) -> list[CRDChange]:

@@ -225,7 +225,7 @@ def _example(proof: Proof) -> str:
     The object before an update is shown too, unless it is only the example without a status, which had to be created
     before the status could be written.
     """
-    lines = [f"# Accepted before, now {textwrap.shorten(proof.outcome, 400)}"]
+    lines = [f"# Accepted {proof.contrast} {textwrap.shorten(proof.outcome, 400)}"]
     if proof.subresource:
         lines.append(f"# Written through the {proof.subresource} subresource.")
     lines.append(_yaml(proof.example))

@@ -66,7 +66,7 @@ def compare_rules(
     before, after = _rules(old), _rules(new)
     for rule, spec in after.items():
         if rule in before and spec | {"rule": ""} != before[rule] | {"rule": ""}:
-            yield Difference(path, Verdict.COMPATIBLE, f"error details changed for rule {_source(spec)}")
+            yield Difference(path, Verdict.COMPATIBLE, f"error details changed for rule {rule_source(spec)}")
     # A rule with a map literal never parses to an equal term, so the specs are compared as well.
     added = [rule for rule, spec in after.items() if rule not in before and spec not in old.schema.validations]
     removed = [rule for rule, spec in before.items() if rule not in after and spec not in new.schema.validations]
@@ -85,7 +85,8 @@ def compare_rules(
             # wrong, a short search still looks for an object that they reject, which would make the change breaking.
             # The search gets only a tenth of the usual 500 attempts, since a search that finds nothing is the slowest.
             probe = replace(_probe(old, new, path, {rule: after[rule] for rule in edit.added}), attempts=50)
-        yield Difference(path, compatible_if(not unproven), message, probe)
+        sources = tuple(rule_source(after[rule]) for rule in unproven)
+        yield Difference(path, compatible_if(not unproven), message, probe, unproven_rules=sources)
 
 
 def _rules(node: Node) -> dict[_Rule, JsonObject]:
@@ -140,19 +141,20 @@ def _most_similar(rule: _Rule, others: list[_Rule]) -> _Rule | None:
 
 def _describe(removed: Sequence[JsonObject], added: Sequence[JsonObject]) -> str:
     if not removed:
-        return f"rule added: {_source(added[0])}"
+        return f"rule added: {rule_source(added[0])}"
     if not added:
-        return f"rule removed: {_source(removed[0])}"
+        return f"rule removed: {rule_source(removed[0])}"
     before = " and ".join(map(_quoted, removed))
     after = " and ".join(map(_quoted, added))
     return f"{'rule' if len(removed) == 1 else 'rules'} changed from {before} to {after}"
 
 
 def _quoted(spec: JsonObject) -> str:
-    return f"`{_source(spec)}`" + (" with optionalOldSelf" if spec.get("optionalOldSelf") else "")
+    return f"`{rule_source(spec)}`" + (" with optionalOldSelf" if spec.get("optionalOldSelf") else "")
 
 
-def _source(spec: JsonObject) -> str:
+def rule_source(spec: JsonObject) -> str:
+    """Return the expression of a rule on one line."""
     return " ".join(spec["rule"].split())
 
 
