@@ -19,6 +19,7 @@ from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource
 from crdkit.apiserver.resources.custom.resource import CustomResource
+from crdkit.checkers.dry_run.advice import advice_for
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at
 from crdkit.checkers.dry_run.write import DryRunWrite, FieldValidation
 from crdkit.checkers.manifests.parse import documents
@@ -26,7 +27,7 @@ from crdkit.checkers.manifests.parse.identity import is_crd
 
 
 class InvalidCRD(ValueError):
-    """The API server would reject the CRD. ``str()`` is the server's message, and ``errors`` lists its causes."""
+    """The API server would reject the CRD. ``str()`` has the server's message, and ``errors`` lists its causes."""
 
     def __init__(self, result: ValidationResult) -> None:
         super().__init__(result.message)
@@ -264,7 +265,8 @@ class InternalCRD(CRD):
         """Build a CRD from its manifest. Raises `InvalidCRD` if the Kubernetes release ``kube`` would reject it."""
         result = validate_crd(raw, kube)
         if result.object is None:
-            raise InvalidCRD(result)
+            advice = " ".join(text for error in result.errors for text in advice_for(raw, error) if text)
+            raise InvalidCRD(replace(result, message=f"{result.message}. {advice}") if advice else result)
         return cls.from_result(result, kube)
 
     @classmethod

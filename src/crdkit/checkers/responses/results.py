@@ -8,6 +8,7 @@ from crdkit.apimachinery.meta.errors import WHOLE_OBJECT, ErrorKind, FieldWarnin
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.scheme.decode_errors import UnknownField, unknown_field
+from crdkit.checkers.dry_run.advice import advice_for
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at, says_rules_were_skipped
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.parse import helm_values
@@ -71,7 +72,8 @@ def result_findings(
         elif error.reason == UNKNOWN_FIELD and validation is FieldValidation.WARN:
             severity = Severity.WARNING
         place, line = helm_value(document, error) or ("", line)
-        yield Finding(subject, line, severity, error.field, message, place=place)
+        why, fix = advice_for(document.value, error)
+        yield Finding(subject, line, severity, error.field, message, why=why, fix=fix, place=place)
     if validation is not FieldValidation.IGNORE:
         # kubectl keeps the last value of a repeated key, so the server never sees the duplicate.
         for duplicate in document.duplicates:
