@@ -354,6 +354,33 @@ def test_chart_is_rendered_as_its_installed_release(each_helm: Path) -> None:
     assert_agreement(each_helm, "")
 
 
+@pytest.mark.parametrize("keeps_object", [True, False])
+def test_version_in_the_recorded_manifest_must_be_served(each_helm: Path, keeps_object: bool) -> None:
+    def crd(*, served: bool) -> Manifest:
+        (current,) = CRD["spec"]["versions"]
+        return make_crd(current, current | {"name": "v1beta1", "storage": False, "served": served})
+
+    def serve(*, served: bool) -> None:
+        kubectl("apply --server-side --force-conflicts -f -", crd(served=served))
+        wait_until(lambda: ("example.com/v1beta1" in kubectl("api-versions")) == served)
+
+    serve(served=True)
+    write_chart([config_map("a"), sized(1) | {"apiVersion": "example.com/v1beta1"}])
+    deploy(each_helm).check_returncode()
+    serve(served=False)
+    write_chart([config_map("a"), sized(1)] if keeps_object else [config_map("a")])
+    result = crdkit("validate", "chart", "--against=cluster:")
+    assert result.exit_code == 1
+    assert "default/web: its recorded manifest has CronTab of example.com/v1beta1" in result.stdout
+    assert "helm mapkubeapis" in result.stdout
+    assert "current release manifest" in deploy(each_helm).stderr
+
+    write({"crd.yaml": crd(served=True)})
+    assert "recorded manifest" not in crdkit("validate", "crd.yaml", "chart", "--against=cluster:").stdout
+    serve(served=True)
+    assert_agreement(each_helm, "")
+
+
 def test_object_of_another_release_is_rejected(each_helm: Path) -> None:
     prepare(Case([config_map("own")], [owned_by("other")], [config_map("a")]), each_helm)
     result = crdkit("validate", "chart", "--against=cluster:")

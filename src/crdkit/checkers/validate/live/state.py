@@ -74,9 +74,9 @@ class ClusterState:
         """
         api_version, kind = string_at(manifest, "apiVersion"), group_kind(manifest)
         if kind.group in builtin_groups():
-            is_served = self.apis is not None and self._may_serve(manifest)
+            is_served = self.apis is not None and self.may_serve(manifest)
             return Unchecked(Reason.UNSUPPORTED, f"crdkit lacks {kind.kind} of {api_version}") if is_served else None
-        if has_crd or not self._may_serve(manifest):
+        if has_crd or not self.may_serve(manifest):
             return None
         if api_version in self.discovery.unavailable:
             return Unchecked(Reason.NEEDS_CLUSTER, f"the server of the APIService for {api_version} is unavailable")
@@ -90,7 +90,8 @@ class ClusterState:
         if names:
             yield Unchecked(Reason.UNREADABLE, ", ".join(dict.fromkeys(names)))
 
-    def _may_serve(self, manifest: JsonObject) -> bool:
+    def may_serve(self, manifest: JsonObject) -> bool:
+        """Return whether the cluster serves the apiVersion and kind of a manifest, or discovery could not say."""
         api_version = string_at(manifest, "apiVersion")
         is_served = (api_version, string_at(manifest, "kind")) in self.discovery.kinds
         return is_served or api_version in self.discovery.unavailable
