@@ -32,7 +32,7 @@ export interface CrdVersion {
 
 export interface Crd extends KubeObject {
   spec: { scope: string; names: { kind: string }; versions: CrdVersion[] };
-  status: { conditions: { type: string; status: string; message?: string }[] | null };
+  status: { conditions: { type: string; status: string; message?: string }[] | null; storedVersions?: string[] };
 }
 
 export function getCrd(name: string): Promise<Crd> {

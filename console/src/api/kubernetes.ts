@@ -22,16 +22,27 @@ export interface KubeObject extends JsonObject {
     labels?: Record<string, string>;
     annotations?: Record<string, string>;
     ownerReferences?: { apiVersion: string; kind: string; name: string; uid: string; controller?: boolean }[];
-    managedFields?: { manager?: string; operation: string; subresource?: string; fieldsV1?: JsonObject }[];
+    managedFields?: ManagedFieldsEntry[];
   };
 }
 
-/** A resource that can be watched, in its preferred version. */
+/** The fields that one field manager has written. They have the names that they have in `apiVersion`. */
+export interface ManagedFieldsEntry {
+  manager?: string;
+  apiVersion?: string;
+  operation: string;
+  subresource?: string;
+  fieldsV1?: JsonObject;
+}
+
+/** A resource that can be watched. Discovery gives it its preferred `version`. */
 export interface Resource {
   /** Such as "pods" or "deployments.apps". For a custom resource, this is the name of its CRD. */
   id: string;
   group: string;
   version: string;
+  /** All versions in which it is served, the preferred one first. */
+  versions: string[];
   plural: string;
   kind: string;
   namespaced: boolean;
@@ -60,9 +71,18 @@ function groupResources({ metadata: { name: group = "" }, versions }: DiscoveryG
   // Discovery lists versions in order of preference.
   for (const { version, resources = [] } of versions) {
     for (const { resource: plural, responseKind, scope, verbs } of resources) {
-      if (found.has(plural) || !verbs.includes("watch")) continue;
+      if (!verbs.includes("watch")) continue;
       const id = group ? `${plural}.${group}` : plural;
-      found.set(plural, { id, group, version, plural, kind: responseKind.kind, namespaced: scope === "Namespaced" });
+      const resource = found.get(plural) ?? {
+        id,
+        group,
+        version,
+        versions: [],
+        plural,
+        kind: responseKind.kind,
+        namespaced: scope === "Namespaced",
+      };
+      found.set(plural, { ...resource, versions: [...resource.versions, version] });
     }
   }
   return [...found.values()];

@@ -1,46 +1,56 @@
 /** The differences between two versions of a CRD, classified as `crdkit diff` does. */
 
+import type { CrdVersion } from "../api/crds";
 import { compare, type ToolInput, type VersionChange } from "../api/tools";
-import { Badge, Select, ShowMore } from "../components/controls";
+import { Badge, ShowMore } from "../components/controls";
 import { Await, EmptyState } from "../components/states";
+import { VersionSelect } from "../components/VersionSelect";
 import { useAsync } from "../lib/hooks";
-import { navigate } from "../lib/route";
+import { navigate, type Params } from "../lib/route";
+import { oldestFirst } from "../lib/versions";
 import { toYaml } from "../lib/yaml";
 
 /** The tone of each verdict, from worst to best. */
 const VERDICTS = { breaking: "error", review: "warning", compatible: "success" } as const;
 
-/** Compares the version `to` with `from`, which defaults to the first other version. */
-export function CompareTab({
-  input,
-  versions,
-  from: requested,
-  to,
-}: {
+interface Props {
   input: ToolInput;
-  versions: string[];
-  from?: string;
-  to: string;
-}) {
-  const others = versions.filter((version) => version !== to);
-  const from = others.find((version) => version === requested) ?? others[0];
-  if (!from) {
+  versions: CrdVersion[];
+  /** The version that the page shows. */
+  current: string;
+  params: Params;
+}
+
+/** URL parameters: the versions `from` and `to`. By default, they are the upgrade to `current`, or else from it. */
+export function CompareTab({ input, versions, current, params }: Props) {
+  const names = oldestFirst(versions.map(({ name }) => name));
+  if (names.length === 1) {
     return (
       <EmptyState icon="note" title="This CRD has only one version">
         To compare two revisions of a file, run <code>crdkit diff</code>.
       </EmptyState>
     );
   }
+  const to = names.find((name) => name === params.to) ?? (current === names[0] ? names[1]! : current);
+  const others = names.filter((name) => name !== to);
+  const from = others.find((name) => name === params.from) ?? names[names.indexOf(to) - 1] ?? others[0]!;
   return (
     <>
       <div class="toolbar">
-        <Select
+        <VersionSelect
           label="For a client that moves from"
           value={from}
-          options={others}
-          onChange={(from) => navigate({ from })}
+          options={names}
+          versions={versions}
+          onChange={(chosen) => navigate({ from: chosen, to: chosen === to ? from : to })}
         />
-        <Select label="to" value={to} options={versions} onChange={(version) => navigate({ version })} />
+        <VersionSelect
+          label="to"
+          value={to}
+          options={names}
+          versions={versions}
+          onChange={(chosen) => navigate({ from: chosen === from ? to : from, to: chosen })}
+        />
       </div>
       <Comparison key={`${from} ${to}`} input={input} from={from} to={to} />
     </>

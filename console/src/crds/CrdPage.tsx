@@ -3,13 +3,15 @@
 import { useMemo } from "preact/hooks";
 import { toManifest, type Crd, type CrdVersion } from "../api/crds";
 import { analyze } from "../api/tools";
-import { Badge, Select, TerminatingBadge } from "../components/controls";
+import { Badge, TerminatingBadge } from "../components/controls";
 import { Icon } from "../components/Icon";
 import { Await, Banner } from "../components/states";
 import { Tabs } from "../components/Tabs";
+import { VersionSelect } from "../components/VersionSelect";
 import { useAsync } from "../lib/hooks";
 import { toJson } from "../lib/json";
 import { linkTo, linkWith, navigate, type Params } from "../lib/route";
+import { showVersion } from "../playground/draft";
 import { CostsTab, LintTab } from "./analysisTabs";
 import { CompareTab } from "./CompareTab";
 import { listFields } from "./fields";
@@ -36,7 +38,7 @@ export function CrdPage({ crd, kubeVersion, params }: { crd: Crd; kubeVersion: s
   const lintTab = (
     <Await state={analysis}>{({ findings }) => <LintTab findings={findings} fieldLink={fieldLink} />}</Await>
   );
-  const compareTab = <CompareTab input={input} versions={[...fields.keys()]} from={params.from} to={version.name} />;
+  const compareTab = <CompareTab input={input} versions={versions} current={version.name} params={params} />;
   return (
     <>
       <Heading crd={crd} version={version} />
@@ -57,6 +59,7 @@ function Heading({ crd: { metadata, spec, status }, version }: { crd: Crd; versi
   const failed = status.conditions?.find(
     ({ type, status }) => ["NamesAccepted", "Established"].includes(type) && status === "False",
   );
+  const served = version.served ? version.name : "";
   return (
     <>
       {failed && (
@@ -79,19 +82,21 @@ function Heading({ crd: { metadata, spec, status }, version }: { crd: Crd; versi
           </div>
           <code class="muted">{metadata.name}</code>
         </div>
-        <Select
+        <VersionSelect
           label="Version"
           value={version.name}
           options={spec.versions.map(({ name }) => name)}
-          onChange={(version) => navigate({ version })}
+          versions={spec.versions}
+          onChange={(version) => navigate({ version, from: "", to: "" })}
         />
-        <a class="button" href={linkTo("objects", { resource: metadata.name })}>
+        <a class="button" href={linkTo("objects", { resource: metadata.name, version: served })}>
           <Icon name="table" />
           View objects
         </a>
         <a
           class="button primary"
-          href={linkTo("playground", { name: metadata.name, version: version.served ? version.name : "" })}
+          href={linkTo("playground", { name: metadata.name, version: served })}
+          onClick={() => served && showVersion(metadata.name, served)}
         >
           <Icon name="play" />
           Try in playground

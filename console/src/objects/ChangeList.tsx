@@ -9,14 +9,15 @@ import { Badge, ShowMore } from "../components/controls";
 import { Pager } from "../components/Pager";
 import { Await, EmptyState } from "../components/states";
 import { counted, formatTime } from "../lib/format";
+import { versionOf } from "../lib/versions";
 import { displayYaml } from "./display";
 
 /** Beyond this many differing lines, finding the shortest diff would freeze the page. */
 const MAX_EDIT_LENGTH = 1000;
 const LINE_CLASSES: Record<string, string> = { "+": "tone-success", "-": "tone-error", "⋯": "muted" };
 
-/** Shows a diff for each change on a page. `reveal` shows the values of Secrets. */
-export function ChangeList({ changes, reveal }: { changes: Changes; reveal: boolean }) {
+/** Shows a diff for each change on a page. `reveal` shows the values of Secrets. `version` is that of the view. */
+export function ChangeList({ changes, reveal, version }: { changes: Changes; reveal: boolean; version: string }) {
   if (changes.value?.total === 0) return <EmptyState icon="note" title="No recorded changes" />;
   return (
     <Await state={changes}>
@@ -24,13 +25,31 @@ export function ChangeList({ changes, reveal }: { changes: Changes; reveal: bool
         <>
           <div key={page} class="stack" tabIndex={0}>
             {items.map((change) => (
-              <ChangeCard key={change.revision} change={change} reveal={reveal} />
+              <ChangeCard key={change.revision} change={change} reveal={reveal}>
+                <StoredVersions change={change} viewed={version} />
+              </ChangeCard>
             ))}
           </div>
           {pages > 1 && <Pager noun="change" {...{ total, page, pages }} onChange={changes.setPage} />}
         </>
       )}
     </Await>
+  );
+}
+
+/** Says in which version a change is shown, unless that is the `viewed` one. The trace has objects as they are stored. */
+function StoredVersions({ change: { before, after }, viewed }: { change: Change; viewed: string }) {
+  const versions = [
+    ...new Set([before, after].flatMap((object) => (object?.apiVersion ? versionOf(object.apiVersion) : []))),
+  ];
+  if (versions.every((version) => version === viewed)) return null;
+  return (
+    <p class="muted">
+      <Badge tone="warning">stored as {versions.join(", then ")}</Badge>{" "}
+      {versions.length > 1
+        ? "The difference includes the conversion."
+        : `The fields may differ from those of ${viewed}.`}
+    </p>
   );
 }
 

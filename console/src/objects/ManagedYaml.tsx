@@ -4,17 +4,26 @@ import { useMemo, useState } from "preact/hooks";
 import type { KubeObject } from "../api/kubernetes";
 import type { LineMark } from "../editor/annotations";
 import { YamlEditor } from "../editor/YamlEditor";
-import { replaceParams } from "../lib/route";
+import { linkWith, replaceParams } from "../lib/route";
 import { linePaths } from "../lib/yaml";
 import { displayYaml, storedPath } from "./display";
-import { managersAt } from "./managedFields";
+import { absentFields, managerLabel, managersAt, otherVersion } from "./managedFields";
+import { versionParams } from "./ObjectTable";
 
 /** The number of manager-N classes in styles/theme.css. */
 const COLORS = 6;
 
+interface Props {
+  object: KubeObject;
+  /** The versions in which the object can be read. */
+  served: string[];
+  reveal: boolean;
+  only?: string;
+}
+
 /** Shows the YAML below a legend of field managers, or marks `only` one. `reveal` shows the values of a Secret. */
-export function ManagedYaml({ object, reveal, only }: { object: KubeObject; reveal: boolean; only?: string }) {
-  const entries = Map.groupBy(object.metadata.managedFields ?? [], ({ manager }) => manager ?? "");
+export function ManagedYaml({ object, served, reveal, only }: Props) {
+  const entries = Map.groupBy(object.metadata.managedFields ?? [], (entry) => managerLabel(object, entry));
   // The server reorders managedFields on writes, so colors follow the order in which managers were first seen.
   const [seen] = useState(new Set<string>());
   for (const manager of entries.keys()) seen.add(manager);
@@ -45,8 +54,35 @@ export function ManagedYaml({ object, reveal, only }: { object: KubeObject; reve
           </button>
         ))}
       </div>
+      <OtherVersions object={object} served={served} />
       <YamlEditor label="Object YAML" {...content} />
     </>
+  );
+}
+
+/** Names the fields that managers own in other versions, and that no line of this version shows. */
+function OtherVersions({ object, served }: Pick<Props, "object" | "served">) {
+  const notes = (object.metadata.managedFields ?? []).flatMap((entry) => {
+    const version = otherVersion(object, entry);
+    const fields = version ? absentFields(entry.fieldsV1 ?? {}, object) : [];
+    return version && fields.length ? { manager: entry.manager, version, fields } : [];
+  });
+  if (!notes.length) return null;
+  return (
+    <div class="toolbar other-versions" role="note" tabIndex={0}>
+      {notes.map(({ manager, version, fields }) => (
+        <p>
+          <strong>{manager}</strong> manages <code>{fields.join(", ")}</code> in{" "}
+          {served.includes(version) ? (
+            <a href={linkWith(versionParams(version))}>{version}</a>
+          ) : (
+            `${version}, which is not served`
+          )}
+          .
+        </p>
+      ))}
+      <p class="muted">If this version has other names for these fields, their lines show no manager.</p>
+    </div>
   );
 }
 

@@ -94,6 +94,11 @@ export function ObjectTable({ table, plural, showNamespace, params }: Props) {
   );
 }
 
+/** Returns the URL parameters that change to another version, whose columns and labels of field managers may differ. */
+export function versionParams(version: string): Params {
+  return { version, sort: "", descending: "", manager: "" };
+}
+
 function sorted(rows: Row[], { index, descending }: Order, column?: Column): Row[] {
   function keyOf({ cells, object: { metadata } }: Row): number | string {
     if (!column) return metadata.namespace ?? "";

@@ -1,7 +1,8 @@
 /** Looks up field managers: https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management */
 
-import type { KubeObject } from "../api/kubernetes";
+import type { KubeObject, ManagedFieldsEntry } from "../api/kubernetes";
 import { isObject, parseJson, toJson, type JsonObject, type Path } from "../lib/json";
+import { versionOf } from "../lib/versions";
 
 /** The part of a manager's field set that describes one value. */
 interface FieldSet {
@@ -17,11 +18,40 @@ interface SetIndex {
 
 const setIndexes = new WeakMap<JsonObject, SetIndex>();
 
-/** Returns the names of the managers that own the value at a path. */
+/** Returns the version in which an entry was written, or nothing if that is the version of the object. */
+export function otherVersion(object: KubeObject, { apiVersion }: ManagedFieldsEntry): string | undefined {
+  return apiVersion && apiVersion !== object.apiVersion ? versionOf(apiVersion) : undefined;
+}
+
+/** Returns the name of an entry's manager, with the version in which it wrote if that is not the object's. */
+export function managerLabel(object: KubeObject, entry: ManagedFieldsEntry): string {
+  const version = otherVersion(object, entry);
+  return version ? `${entry.manager ?? ""} (${version})` : (entry.manager ?? "");
+}
+
+/** Returns the fields of a set that a value lacks, such as `spec.host`, without those inside them. */
+export function absentFields(fields: JsonObject, value: unknown, prefix = ""): string[] {
+  if (Array.isArray(value)) {
+    const found = value.flatMap((item, position) => {
+      const subset = findItem(fields, item, position);
+      return isObject(subset) ? [absentFields(subset, item, `${prefix}[*]`)] : [];
+    });
+    const selectors = Object.keys(fields).filter((selector) => selector !== ".");
+    return found.length < selectors.length ? [`${prefix}[*]`] : [...new Set(found.flat())];
+  }
+  return Object.entries(fields).flatMap(([selector, subset]) => {
+    if (!selector.startsWith("f:") || !isObject(subset)) return [];
+    const name = selector.slice(2);
+    const path = prefix ? `${prefix}.${name}` : name;
+    return isObject(value) && Object.hasOwn(value, name) ? absentFields(subset, value[name], path) : [path];
+  });
+}
+
+/** Returns the `managerLabel` of each manager that owns the value at a path. */
 export function managersAt(object: KubeObject, path: Path): string[] {
-  let sets = (object.metadata.managedFields ?? []).map(({ manager = "", fieldsV1 = {} }) => ({
-    manager,
-    fields: fieldsV1,
+  let sets = (object.metadata.managedFields ?? []).map((entry) => ({
+    manager: managerLabel(object, entry),
+    fields: entry.fieldsV1 ?? {},
   }));
   let value: unknown = object;
   for (const step of path) {

@@ -9,6 +9,7 @@ import { Panel } from "../components/Panel";
 import { EmptyState } from "../components/states";
 import { Tabs } from "../components/Tabs";
 import type { Params } from "../lib/route";
+import { versionOf } from "../lib/versions";
 import { ChangeList } from "./ChangeList";
 import { isSecret } from "./display";
 import { EventList } from "./EventList";
@@ -46,9 +47,11 @@ export function ObjectPanel({
     );
   }
   const { uid } = object.metadata;
+  const version = versionOf(object.apiVersion);
   const controls = (
     <>
       {live ? <TerminatingBadge metadata={live.metadata} /> : <Badge tone="error">Deleted</Badge>}
+      {version !== resource.version && <Badge tone="warning">stored as {version}</Badge>}
       {isSecret(object) && <Checkbox label="Reveal values" value={reveal} onChange={setReveal} />}
     </>
   );
@@ -57,7 +60,11 @@ export function ObjectPanel({
       <Tabs
         selected={params.tab}
         tabs={[
-          { id: "yaml", label: "YAML", content: <ManagedYaml object={object} reveal={reveal} only={params.manager} /> },
+          {
+            id: "yaml",
+            label: "YAML",
+            content: <ManagedYaml object={object} served={resource.versions} reveal={reveal} only={params.manager} />,
+          },
           {
             id: "ownership",
             label: "Ownership",
@@ -69,7 +76,7 @@ export function ObjectPanel({
             label: "Changes",
             count: changes.value?.total,
             tone: "note",
-            content: <ChangeList changes={changes} reveal={reveal} />,
+            content: <ChangeList changes={changes} reveal={reveal} version={resource.version} />,
           },
         ]}
       />
@@ -89,7 +96,7 @@ export function RecentChangesPanel({
 }) {
   return (
     <Panel title="Recent changes">
-      <ChangeList changes={useLiveChanges(table, resource, namespace)} reveal={false} />
+      <ChangeList changes={useLiveChanges(table, resource, namespace)} reveal={false} version={resource.version} />
     </Panel>
   );
 }

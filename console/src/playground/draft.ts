@@ -23,6 +23,8 @@ export interface Draft extends ToolInput {
   strict: boolean;
   /** The CRD that the draft started from, once the user has edited a document. */
   startedFrom?: string;
+  /** The edited objects of the other versions, which `showVersion` has set aside. */
+  setAside?: Record<string, Partial<Pick<Draft, "object" | "oldObject">>>;
 }
 
 /** Returns the sessionStorage key of a draft. Each CRD has one, on the server or in a file. */
@@ -46,6 +48,16 @@ export function saveEdits(params: Params, edits: Partial<Draft>): boolean {
 
 export function loadEdits(params: Params): Partial<Draft> {
   return JSON.parse(sessionStorage.getItem(draftKey(params)) ?? "{}");
+}
+
+/** Makes the draft of a CRD show the objects that the user has edited in a version, or else a new sample. */
+export function showVersion(name: string, version: string) {
+  const { object, oldObject, setAside = {}, ...shared } = loadEdits({ name });
+  // The text need not be valid YAML. An object without a version stays, since no link would bring it back.
+  const shown = (object ?? oldObject)?.match(/apiVersion"?:\s*["']?[\w.-]+\/([\w-]+)/)?.[1];
+  if (shown === version || (object && !shown)) return;
+  const { [version]: restored, ...others } = shown ? { ...setAside, [shown]: { object, oldObject } } : setAside;
+  saveEdits({ name }, { ...shared, ...restored, setAside: others });
 }
 
 async function startingCrd({ name, file, problem = "" }: Params, { fileProblems }: Session): Promise<string> {
