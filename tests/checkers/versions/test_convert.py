@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from click.testing import CliRunner
 
 import crdkit
@@ -16,9 +17,9 @@ Json = Any
 V1, V1BETA1 = "example.com/v1", "example.com/v1beta1"
 
 
-def version(name: str, *fields: str, storage: bool = False) -> Json:
+def version(name: str, *fields: str, storage: bool = False, default: str | None = None) -> Json:
     spec = {"type": "object", "properties": {field: {"type": "string"} for field in fields}}
-    spec["properties"]["class"] = {"type": "string", "default": f"of {name}"}
+    spec["properties"]["class"] = {"type": "string", "default": f"of {name}" if default is None else default}
     schema = {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}
     return {"name": name, "served": name != "v1alpha1", "storage": storage, "schema": schema}
 
@@ -112,7 +113,7 @@ def test_command_prints_converted_objects(tmp_path, monkeypatch):
         write(tmp_path, "a.yaml", ferry(hostPort="a:1")),
     ]
     code, out, err = run(*files, "--to", "v1", "--using", "hostports:hostport")
-    assert (code, err) == (0, "")
+    assert (code, err) == (0, f"{files[1]}:1: note: spec.class is now set, since it has no such default in v1\n")
     assert out.endswith('spec:\n  class: of v1beta1\n  host: a\n  port: "1"\n')
 
 
@@ -123,7 +124,7 @@ def test_the_command_calls_the_webhook(tmp_path):
     ]
     code, out, err = run(files[0], "--to", "v1", "--allow-remote")
     assert code == 1
-    assert out.startswith("apiVersion: example.com/v1\n")
+    assert [obj["apiVersion"] for obj in yaml.safe_load_all(out)] == [V1BETA1, V1]
     cause = 'Post "https://127.0.0.1:1/convert?timeout=30s": dial tcp 127.0.0.1:1: connect: connection refused'
     assert err == f"{files[0]}:3: conversion webhook for example.com/v1beta1, Kind=Ferry failed: {cause}\n"
 
@@ -131,7 +132,7 @@ def test_the_command_calls_the_webhook(tmp_path):
 def test_command_reports_invalid_input(tmp_path):
     objects = write(tmp_path, "a.yaml", ferry())
     assert run("--to", "v1") == (2, "", "crdkit: no files given\n")
-    assert run(objects, "--to", "v1") == (1, "", f"{objects}:1: no CRD for Ferry.example.com in the input\n")
+    assert run(objects, "--to", "v1")[::2] == (1, f"{objects}:1: no CRD for Ferry.example.com in the input\n")
     for unnamed in ("json", "json:", ":loads"):
         assert run(objects, "--to", "v1", "--using", unnamed) == (
             2,
@@ -176,7 +177,7 @@ def test_import_error_is_reported_in_one_line(tmp_path, monkeypatch, source, mes
 
 @pytest.mark.parametrize("served", [True, False])
 def test_command_reports_lost_fields_and_an_invalid_result(tmp_path, served):
-    target = version("v1", "host") | {"served": served}
+    target = version("v1", "host", default="of v1beta1") | {"served": served}
     target["schema"]["openAPIV3Schema"]["properties"]["spec"]["required"] = ["host"]
     crd = make_crd(versions=[version("v1beta1", "hostPort", storage=True), target])
     file = write(tmp_path, "all.yaml", ferry(hostPort="a:1", typo=1), crd)
@@ -190,7 +191,7 @@ def test_command_reports_lost_fields_and_an_invalid_result(tmp_path, served):
 
 
 def test_command_runs_cel_rules_on_an_exported_object(tmp_path):
-    target = version("v1", "host")
+    target = version("v1", "host", default="of v1beta1")
     target["schema"]["openAPIV3Schema"]["x-kubernetes-validations"] = [{"rule": "has(self.spec.host)"}]
     crd = make_crd(versions=[version("v1beta1", "host", storage=True), target])
     valid = ferry(host="a")

@@ -1,10 +1,10 @@
 """``crdkit versions convert``: converts custom resources in files to another version, with CRDs from the input.
 
-Each object is pruned and gets its defaults as on a server, is converted, and is validated in the new version. The
-fields that either version prunes are reported as lost.
+Each object is pruned and gets its defaults as on a server, since the conversion may rely on that. The result is
+validated, and then loses the defaults again. The fields that either version prunes are reported as lost.
 """
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.apimachinery.meta.values import deep_copy, deep_equal
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.conversion.converter import Converter, convert_and_prune
 from crdkit.apiserver.conversion.factory import ConverterFactory
@@ -20,62 +20,81 @@ from crdkit.apiserver.conversion.function import ConversionFunction, FunctionCon
 from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD
-from crdkit.checkers.manifests.parse.documents import Document, Input, NoInput, parsed
-from crdkit.checkers.manifests.parse.identity import group_kind, is_crd
+from crdkit.checkers.manifests.parse.documents import Document, NoInput
+from crdkit.checkers.manifests.parse.identity import GroupKind, builtin_groups, group_kind, is_crd
 from crdkit.checkers.versions.webhooks import GuardedCaller
+from crdkit.checkers.versions.written_fields import remove_defaults, with_blanks
 
 
 class ConversionResult(NamedTuple):
-    """The outcome of converting one custom resource to another version.
+    """The outcome for one object. ``object`` is the original if that needs no conversion, or if the conversion failed.
 
-    ``object`` is None if the conversion failed. ``problems`` has a message for each error and each lost field.
+    ``problems`` has a message for each error and each lost field, and ``notes`` one for anything else to look at.
     """
 
-    object: JsonObject | None
-    problems: list[str]
+    object: JsonObject
+    problems: Sequence[str] = ()
+    notes: Sequence[str] = ()
+
+
+class Target:
+    """The ``version`` to convert to, such as ``v1`` or ``example.com/v1``, and the CRDs among some documents.
+
+    The constructor raises `NoInput` for an invalid CRD.
+    """
+
+    def __init__(self, version: str, documents: Iterable[Document], kube: KubeVersion) -> None:
+        self.version = version
+        crds = [load_crd(document, kube) for document in documents if is_crd(document.value)]
+        self.crds = {GroupKind(crd.group, crd.kind): crd for crd in crds}
+        self.kinds = {
+            kind
+            for kind, crd in self.crds.items()
+            if any(version in (other.name, other.api_version) for other in crd.stored.versions)
+        }
+        """The kinds that have the version."""
+
+    def is_version_of(self, obj: JsonObject) -> bool:
+        """Return whether an object has the version already."""
+        return f"/{obj.get('apiVersion')}".endswith(f"/{self.version}")
+
+    def needs_conversion(self, obj: JsonObject) -> bool:
+        """Return whether an object could have the version, but has another."""
+        return group_kind(obj) in self.kinds and not self.is_version_of(obj)
 
 
 async def convert_all(
-    inputs: Iterable[Input],
-    version: str,
+    documents: Sequence[Document],
+    target: Target,
     *,
-    kube: KubeVersion,
     function: ConversionFunction | None,
     services: ServiceResolver,
     allow_remote: bool,
+    patch_files: Collection[str] = (),
 ) -> list[ConversionResult]:
-    """Convert each custom resource in the input to ``version``, and validate it against that version's schema.
+    """Return a result for each document. Those in ``patch_files`` are parts of objects, and are not validated.
 
     ``function``, if given, stands in for the conversion webhook. Otherwise the webhook is called, as far as
     ``services`` and ``allow_remote`` let a `GuardedCaller`.
-
-    Raises `NoInput` for a malformed document or an invalid CRD.
     """
-    crds, objects = _split_inputs(inputs, kube)
     caller = GuardedCaller(services, allow_remote=allow_remote)
+    factory = ConverterFactory(caller)
+    converters = {kind: converter_for(target.crds[kind], function, factory) for kind in target.kinds}
+
+    async def convert(document: Document) -> ConversionResult:
+        obj, kind = document.value, group_kind(document.value)
+        if kind not in converters:
+            return _leave(obj, target)
+        try:
+            conversion = _Conversion(target.crds[kind], converters[kind], obj, target.version)
+            return await (conversion.patch() if document.file in patch_files else conversion.manifest())
+        except (ConversionFailed, StatusError, ValueError) as error:
+            return ConversionResult(obj, [str(error)])
+
     try:
-        factory = ConverterFactory(caller)
-        return [await _convert_document(document, crds, version, function, factory) for document in objects]
+        return [await convert(document) for document in documents]
     finally:
         await caller.close()
-
-
-def _split_inputs(
-    inputs: Iterable[Input], kube: KubeVersion
-) -> tuple[dict[tuple[str, str], InternalCRD], list[Document]]:
-    """Separate parsed manifests into CRDs, keyed by ``(group, kind)``, and all other documents.
-
-    Raises `NoInput` for a malformed document or an invalid CRD.
-    """
-    crds: dict[tuple[str, str], InternalCRD] = {}
-    objects: list[Document] = []
-    for document in parsed(inputs):
-        if not is_crd(document.value):
-            objects.append(document)
-            continue
-        crd = load_crd(document, kube)
-        crds[crd.group, crd.kind] = crd
-    return crds, objects
 
 
 def load_crd(document: Document, kube: KubeVersion) -> InternalCRD:
@@ -93,32 +112,66 @@ def converter_for(crd: InternalCRD, function: ConversionFunction | None, factory
     return factory.converter(crd.name, crd.stored.conversion, crd.kube)
 
 
-async def _convert_document(
-    document: Document,
-    crds: dict[tuple[str, str], InternalCRD],
-    version: str,
-    function: ConversionFunction | None,
-    factory: ConverterFactory,
-) -> ConversionResult:
-    """Convert one custom resource to ``version``. Each message in the result starts with its file and line."""
-    obj = document.value
-    location = f"{document.file}:{document.line()}"
-    group, kind = group_kind(obj)
-    crd = crds.get((group, kind))
-    if crd is None:
-        return ConversionResult(None, [f"{location}: no CRD for {kind}.{group} in the input"])
-    try:
-        source = crd.stored.require_version(obj["apiVersion"])
-        target = crd.stored.require_version(version)
-        # The steps below expect the object to have metadata, so this adds an empty mapping if it has none.
-        metadata_of(obj)
-        problems = _describe_pruned(source.compiled.prune_and_default(obj), source)
-        converted, pruned = await convert_and_prune(converter_for(crd, function, factory), obj, target)
-        problems += _describe_pruned(pruned, target)
-        problems += _validate(crd, deep_copy(converted))
-    except (ConversionFailed, StatusError, ValueError) as error:
-        return ConversionResult(None, [f"{location}: {error}"])
-    return ConversionResult(converted, [f"{location}: {problem}" for problem in problems])
+def _leave(obj: JsonObject, target: Target) -> ConversionResult:
+    """Leave an object whose kind does not have the version. Say so if the user has probably meant to convert it."""
+    kind = group_kind(obj)
+    if target.kinds:
+        is_meant = any(kind.group == other.group for other in target.kinds) and not target.is_version_of(obj)
+    else:
+        is_meant = kind.group not in builtin_groups()
+    if not is_meant:
+        return ConversionResult(obj)
+    if (crd := target.crds.get(kind)) is None:
+        return ConversionResult(obj, [f"no CRD for {kind} in the input"])
+    names = ", ".join(version.name for version in crd.stored.versions)
+    reason = f"{crd.name} has the versions {names}, not {target.version!r}"
+    return ConversionResult(obj, notes=[reason]) if target.kinds else ConversionResult(obj, [reason])
+
+
+class _Conversion:
+    """Converts one object. Raises `ConversionFailed`, `StatusError` or `ValueError`."""
+
+    def __init__(self, crd: InternalCRD, converter: Converter, obj: JsonObject, version: str) -> None:
+        self._crd, self._converter, self._original = crd, converter, obj
+        self._source = crd.stored.require_version(obj["apiVersion"])
+        self._target = crd.stored.require_version(version)
+        self._coerced: JsonObject = deep_copy(obj)
+        metadata_of(self._coerced)  # The conversion expects metadata, so this adds an empty mapping if there is none.
+        self._unknown = _describe_pruned(self._source.compiled.coerce(self._coerced), self._source)
+
+    async def patch(self) -> ConversionResult:
+        """Convert a part of an object. A default would override the value in the rest of that object."""
+        converted, pruned = await self._convert(self._coerced)
+        return self._result(converted, _describe_pruned(pruned, self._target))
+
+    async def manifest(self) -> ConversionResult:
+        """Convert a whole object, so that it means the same with the defaults of its new version."""
+        defaulted: JsonObject = deep_copy(self._coerced)
+        self._source.compiled.apply_defaults(defaulted)
+        converted, pruned = await self._convert(defaulted)
+        errors = _validate(self._crd, deep_copy(converted))
+        kept: list[FieldPath] = []
+        if not deep_equal(defaulted, self._coerced):
+            schema = self._target.compiled.structural
+            try:  # Without the defaults, the conversion shows where the fields of the manifest go.
+                written, lost = await self._convert(self._coerced)
+            except ConversionFailed:  # It needs them, so only a field that keeps its path is known to be written.
+                list(remove_defaults(converted, self._coerced, schema))
+            else:
+                kept = list(remove_defaults(converted, written, schema))
+                pruned = [path for path in pruned if path in lost]
+        notes = [f"{path} is now set, since it has no such default in {self._target.name}" for path in kept]
+        return self._result(converted, [*_describe_pruned(pruned, self._target), *errors], notes)
+
+    async def _convert(self, obj: JsonObject) -> tuple[JsonObject, list[FieldPath]]:
+        converted, pruned = await convert_and_prune(self._converter, deep_copy(obj), self._target)
+        if "status" not in self._original and (self._target.has_status or not converted.get("status")):
+            converted.pop("status", None)  # It is from a default, or from a webhook that writes every struct.
+        return converted, pruned
+
+    def _result(self, converted: JsonObject, problems: list[str], notes: Sequence[str] = ()) -> ConversionResult:
+        restored = with_blanks(converted, self._original, self._coerced, self._target)
+        return ConversionResult(restored, [*self._unknown, *problems], notes)
 
 
 def _describe_pruned(paths: list[FieldPath], version: CRDVersion) -> list[str]:

@@ -2,7 +2,6 @@
 
 import io
 import json as standard_json
-import re
 from typing import Any, Final
 
 from ruamel.yaml import YAML
@@ -15,13 +14,12 @@ from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.dry_run.crd import validate_crd
 from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.manifests.parse.documents import DocumentSyntaxError
+from crdkit.checkers.versions.rewriting.files import map_documents, with_line_ends
+from crdkit.checkers.versions.rewriting.style import list_offset
 from crdkit.checkers.versions.upgrade import v1beta1
 from crdkit.checkers.versions.upgrade.schemas import Note
 from crdkit.checkers.versions.upgrade.trees import fields
 
-_LIST_UNDER_KEY = re.compile(r"^( *)[^\s#-][^\n]*:[ \t]*\n((?: *#[^\n]*\n)*)( *)- ", re.MULTILINE)
-"""Matches a key and the first dash of its list. Groups 1 and 3 are their indentation, and group 2 any comments between.
-"""
 _FOLD_COLUMN: Final = 80
 """Generators fold long strings at the first space after this column."""
 _NO_FOLDING: Final = 1 << 20
@@ -59,17 +57,16 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
 
     With ``prune``, the new CRDs drop unknown fields even if the old ones preserved them.
     """
-    data = yaml.to_utf8(data)  # The file may be written back, so no byte is replaced.
-    parts = []
     rewritten: list[Rewritten] = []
-    malformed = []
-    separators = [*documents.SEPARATOR.findall(data), b""]
-    for (document, line), separator in zip(documents.split(data), separators, strict=True):
+    malformed: list[DocumentSyntaxError] = []
+
+    def change(document: bytes, line: int) -> bytes:
         errors = [error for error in documents.scan_text(document, "") if isinstance(error, DocumentSyntaxError)]
-        malformed += [DocumentSyntaxError(str(error), line + error.line - 1) for error in errors]
-        upgraded = document if errors else _upgrade_document(document, line, rewritten, kube=kube, prune=prune)
-        parts.append(upgraded + separator)
-    return Upgraded(b"".join(parts), rewritten, malformed)
+        malformed.extend(DocumentSyntaxError(str(error), line + error.line - 1) for error in errors)
+        return document if errors else _upgrade_document(document, line, rewritten, kube=kube, prune=prune)
+
+    upgraded = map_documents(yaml.to_utf8(data), change)  # The file may be written back, so no byte is replaced.
+    return Upgraded(upgraded, rewritten, malformed)
 
 
 def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kube: KubeVersion, prune: bool) -> bytes:
@@ -96,10 +93,8 @@ def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kub
         name = str(fields(crd.get("metadata")).get("name"))
         rewritten.append(Rewritten(name, line + crd.lc.line, notes))
     if text.lstrip().startswith("{"):
-        upgraded = (standard_json.dumps(document, indent=2, ensure_ascii=False) + "\n").encode()
-    else:
-        upgraded = _dump(writer, document)
-    return upgraded.replace(b"\n", b"\r\n") if b"\r\n" in data else upgraded
+        return with_line_ends(standard_json.dumps(document, indent=2, ensure_ascii=False) + "\n", data)
+    return with_line_ends(_dump(writer, document).decode(), data)
 
 
 def _objects(document: Any) -> list[Any]:
@@ -140,7 +135,7 @@ def _writer(text: str) -> Any:
     writer = YAML()
     writer.Representer = _Representer
     writer.preserve_quotes = True
-    offset = _list_offset(text)
+    offset = list_offset(text)
     writer.width = _FOLD_COLUMN if _is_folded(text) else _NO_FOLDING
     writer.indent(mapping=2, sequence=2 + offset, offset=offset)
     return writer
@@ -153,9 +148,3 @@ def _is_folded(text: str) -> bool:
     """
     lines = [line for line in text.splitlines() if len(line) > _FOLD_COLUMN and not line.lstrip().startswith("#")]
     return bool(lines) and not any(" " in line[_FOLD_COLUMN + 2 :] for line in lines)
-
-
-def _list_offset(text: str) -> int:
-    """Return how far a YAML document indents a list's dashes: 0 if ``- a`` starts in the same column as ``items:``."""
-    match = _LIST_UNDER_KEY.search(text)
-    return max(len(match[3]) - len(match[1]), 0) if match else 0

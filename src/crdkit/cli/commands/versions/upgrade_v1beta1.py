@@ -11,8 +11,7 @@ import click
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.find import files
 from crdkit.checkers.manifests.parse import documents
-from crdkit.cli import options, reporting
-from crdkit.system import own_files
+from crdkit.cli import options, reporting, rewritten_files
 
 if TYPE_CHECKING:
     from crdkit.checkers.versions.upgrade.manifests import Upgraded
@@ -24,7 +23,7 @@ if TYPE_CHECKING:
     epilog=options.examples("versions upgrade-v1beta1 --in-place config/crd"),
 )
 @options.inputs
-@click.option("--in-place", is_flag=True, help="Modify the files instead of printing the result.")
+@rewritten_files.in_place_option
 @click.option(
     "--check", "check_only", is_flag=True, help="Only list the v1beta1 CRDs, and exit with 1 if there are any."
 )
@@ -67,23 +66,15 @@ def upgrade_v1beta1(
                 continue
             failed = _report_notes(file, result) or failed
             if not in_place or file == documents.STDIN:
-                _print(result.data, is_first=is_first)
+                rewritten_files.print_data(result.data, is_first=is_first)
                 is_first = False
             elif result.rewritten:
-                _check_location(Path(file), paths)
-                own_files.write(Path(file), result.data, own_files.ANY, own_files.PUBLIC)
+                rewritten_files.write(Path(file), result.data, paths)
     except manifests.NotUpgradable as error:
         reporting.fail(f"{file}: {error}")
     except OSError as error:
         reporting.fail(f"cannot read or write {error.filename}: {error.strerror}")
     sys.exit(1 if failed else 0)
-
-
-def _check_location(file: Path, paths: tuple[str, ...]) -> None:
-    """Exit if a file in one of the directories that the user has named is really outside all of them."""
-    is_below = any(file.is_relative_to(path) for path in paths)
-    if is_below and not any(file.resolve().is_relative_to(Path(path).resolve()) for path in paths):
-        reporting.fail(f"cannot write {file}: a link leads to it, which crdkit does not follow")
 
 
 def _report_syntax_errors(file: str, result: Upgraded) -> bool:
@@ -105,10 +96,3 @@ def _report_notes(file: str, result: Upgraded) -> bool:
             label = "action required" if note.needs_action else "note"
             reporting.warn(f"{file}: {crd.name}: {label}: {note.message}")
     return any(note.needs_action for crd in result.rewritten for note in crd.notes)
-
-
-def _print(data: bytes, *, is_first: bool) -> None:
-    if not is_first and not data.startswith(b"---"):
-        sys.stdout.buffer.write(b"---\n")
-    sys.stdout.buffer.write(data if data.endswith(b"\n") else data + b"\n")
-    sys.stdout.buffer.flush()
