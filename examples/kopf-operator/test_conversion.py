@@ -4,8 +4,9 @@ FIELDS = {"example.com/v1beta1": "host", "example.com/v1": "hostname"}
 
 
 def convert(domain, api_version):
-    host = domain["spec"][FIELDS[domain["apiVersion"]]]
-    return {**domain, "apiVersion": api_version, "spec": {FIELDS[api_version]: host}}
+    if domain.get("spec"):
+        domain["spec"] = {FIELDS[api_version]: domain["spec"][FIELDS[domain["apiVersion"]]]}
+    return {"metadata": {}, **domain, "apiVersion": api_version}
 
 
 def test_domain_can_be_read_in_both_versions(apiserver):

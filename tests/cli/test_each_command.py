@@ -5,7 +5,7 @@ import shlex
 import shutil
 import subprocess
 import sys
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 import pytest
@@ -16,6 +16,7 @@ from scripts.support import ROOT
 from scripts.support.crds import build_crd
 from scripts.support.server_process import get, server_process
 from tests.support.cli.commands import crdkit
+from tests.support.cli.webhook_process import webhook_process
 from tests.support.console.ui_process import ui_process
 from tests.support.testing.control_plane import ControlPlane
 
@@ -35,7 +36,7 @@ OFFLINE_COMMANDS = {
 }
 """The arguments, the exit status and a part of the output of each command that needs no server."""
 SERVER_COMMANDS = {
-    *("serve", "run", "envtest", "ui", "explore", "versions migrate-storage"),
+    *("serve", "run", "envtest", "ui", "explore", "versions migrate-storage", "versions serve"),
     *("storage backup", "storage restore", "storage repair"),
 }
 
@@ -75,6 +76,12 @@ def test_serve_and_storage() -> None:
 def test_run_and_migrate_storage() -> None:
     command = [sys.executable, "-m", "crdkit", "versions", "migrate-storage", "kites.example.com"]
     assert "kites.example.com" in output_of("run", "old.yaml", "valid.yaml", "--", *command)
+
+
+def test_versions_serve(tmp_path: Path) -> None:
+    with webhook_process(tmp_path) as webhook, closing(webhook.connect()) as connection:
+        connection.request("GET", "/healthz")
+        assert connection.getresponse().read() == b"ok\n"
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="envtest needs Unix")

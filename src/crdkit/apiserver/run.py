@@ -216,7 +216,7 @@ class Server:
             settings.kube,
             controllers=settings.controllers,
             access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
-            conversion=ConverterFactory(self._wrap_caller(caller)),
+            conversion=ConverterFactory(self._wrap_caller(caller), stand_in=settings.conversion),
             extensions=self._extension_client(),
             options=settings.options,
             trace=self.trace,

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from crdkit.apiserver.endpoints.messages import PathHandler
     from crdkit.apiserver.local_webhooks import LocalWebhooks
     from crdkit.apiserver.trace.lines import Start
+    from crdkit.apiserver.webhooks.caller import Caller
 
 LOOPBACK: Final = "127.0.0.1"
 SHUTDOWN_GRACE_SECONDS: Final = 30.0
@@ -45,6 +46,8 @@ class Settings:
     """The kubelet, the scheduler and the workload controllers, if the server has any."""
     local_webhooks: LocalWebhooks | None = None
     """The server on this machine that gets the calls for the Services of webhooks."""
+    conversion: Caller | None = None
+    """Gets the calls of all conversion webhooks, for ``--using``."""
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""
     collection_delay: float = 0

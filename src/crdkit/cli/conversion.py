@@ -6,8 +6,6 @@ from collections.abc import Callable
 from functools import wraps
 from typing import Any
 
-import click
-
 from crdkit.apiserver.conversion.function import ConversionFunction, describe_exception
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.cli import options, reporting
@@ -16,24 +14,20 @@ from crdkit.cli import options, reporting
 def converter_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add ``--using`` and ``--service-resolver`` to a command, which receives ``function`` and ``services``."""
 
-    @click.option(
-        "--using",
-        metavar="MODULE:FUNCTION",
-        help="Python function to call instead of the webhook, with the object and the target apiVersion.",
-    )
+    @options.declared("using")
     @options.declared("service_resolver")
     @wraps(command)
     def wrapper(*, using: str | None, service_resolver: dict[str, str], **values: Any) -> Any:
         if using:
             options.reject_unused("cannot be used with --using", "service_resolver")
-        function = _import_function(using) if using else None
+        function = import_function(using) if using else None
         return command(function=function, services=ServiceResolver(service_resolver, trust_loopback=True), **values)
 
     return wrapper
 
 
-def _import_function(reference: str) -> ConversionFunction:
-    """Import ``module:function``, searching the working directory first."""
+def import_function(reference: str) -> ConversionFunction:
+    """Import ``module:function``, searching the working directory first. Exit with status 2 if that fails."""
     module, _, name = reference.partition(":")
     if not (module and name):
         reporting.fail(f"--using {reference}: not of the form MODULE:FUNCTION")

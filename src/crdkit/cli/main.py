@@ -56,6 +56,7 @@ SUBCOMMANDS: Final = {
     "versions": {
         "test": "Look for losses in a conversion (experimental).",
         "convert": "Convert custom resources in files to another version.",
+        "serve": "Serve a Python function as a conversion webhook.",
         "migrate-storage": "Rewrite a cluster's objects in their storage version.",
         "clients": "Show which clients use each version of a CRD.",
         "upgrade-v1beta1": "Rewrite v1beta1 CRDs in files as v1.",

@@ -24,6 +24,7 @@ from crdkit.options.declarations import Options
 from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
+    from crdkit.apiserver.conversion.responder import Responder
     from crdkit.apiserver.http.tls import ServingCertificate
     from crdkit.apiserver.run import Address, Server
     from crdkit.apiserver.settings import Settings
@@ -86,10 +87,18 @@ def _settings(flags: Options, kube: KubeVersion, directory: Path) -> Iterator[Se
             kube=kube,
             components=_simulated_components(flags) if flags["simulate"] else None,
             local_webhooks=LocalWebhooks(flags["local_webhooks"], directory) if flags["local_webhooks"] else None,
+            conversion=_responder(flags["using"]) if flags["using"] else None,
             collection_delay=REACTION_SECONDS,
         )
     except (TokenFileError, PluginNameError) as error:
         raise click.ClickException(str(error)) from error
+
+
+def _responder(reference: str) -> Responder:
+    from crdkit.apiserver.conversion.responder import Responder
+    from crdkit.cli.conversion import import_function
+
+    return Responder(import_function(reference))
 
 
 def _simulated_components(flags: Options) -> SimulatedComponents:

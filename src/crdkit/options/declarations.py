@@ -304,6 +304,14 @@ class Options(ServerOptions, total=False):
             excludes=("exec", "skip_unresolved_webhooks", "etcd_shared"),
         ),
     ]
+    using: Annotated[
+        str | None,
+        Syntax("MODULE:FUNCTION"),
+        _admission(
+            "Python function to call as the conversion webhook, with an object and the target apiVersion.",
+            where=EntryPoint.SERVE | EntryPoint.RUN,
+        ),
+    ]
 
     ui: Annotated[Flag, _console("Also serve the web console. It always listens on loopback only.")]
     ui_port: Annotated[Port, _console("Port of the web console.", described_default="a free one", needs=("ui",))]

@@ -6,7 +6,6 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.function import describe_exception
 from crdkit.apiserver.trace.entries import Category, Note
 from crdkit.apiserver.trace.trace import Trace
@@ -19,11 +18,10 @@ from crdkit.apiserver.webhooks.caller import (
     WebhookResponse,
 )
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
+from crdkit.apiserver.webhooks.functions import ReviewFunction, encode_response
 
 logger = logging.getLogger(__name__)
 
-type ReviewFunction = Callable[[JsonObject], JsonObject]
-"""Takes the ``request`` of an AdmissionReview or ConversionReview and returns its ``response``."""
 type Route = ReviewFunction | ClientConfig
 
 
@@ -76,9 +74,8 @@ class WebhookRouter:
 
     def _review(self, function: ReviewFunction, body: bytes) -> bytes:
         review = json.decode(body)
-        request = review.pop("request")
         try:
-            return json.encode({**review, "response": {"uid": request["uid"], **function(request)}})
+            return encode_response(review, function(review["request"]))
         except BaseException as error:  # includes pytest.fail and sys.exit, which must not stop the server
             logger.exception("a webhook function failed")
             # Tests raise other exceptions on purpose, to see what happens when a webhook fails.

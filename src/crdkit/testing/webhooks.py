@@ -1,8 +1,6 @@
 """Registers Python functions and local servers as admission and conversion webhooks."""
 
-import asyncio
 import base64
-import inspect
 import socket
 import ssl
 from collections.abc import Callable, Sequence
@@ -15,15 +13,17 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, deep_equal
+from crdkit.apiserver.conversion.responder import convert_objects
 from crdkit.apiserver.directories import CA_FILE
 from crdkit.apiserver.local_webhooks import CERT_NAME, KEY_NAME, local_route
 from crdkit.apiserver.settings import LOOPBACK
 from crdkit.apiserver.webhooks.client_config import Service
+from crdkit.apiserver.webhooks.functions import ReviewFunction, call
 from crdkit.testing import waiting
 from crdkit.testing.client import Client
 from crdkit.testing.errors import Denied, WaitTimeout
 from crdkit.testing.kinds import RESTMapping
-from crdkit.testing.webhook_router import ReviewFunction, Route
+from crdkit.testing.webhook_router import Route
 
 
 @record(frozen=False, slots=False)
@@ -121,7 +121,7 @@ class Webhooks:
         kind.
         """
         mapping = self._resolve(kind)
-        host = self._add_route(partial(_convert, function))
+        host = self._add_route(partial(convert_objects, function))
         webhook = {"clientConfig": {"url": f"https://{host}"}, "conversionReviewVersions": ["v1"]}
         operation = {"op": "add", "path": "/spec/conversion", "value": {"strategy": "Webhook", "webhook": webhook}}
         self._client.patch("crd", f"{mapping.resource.plural}.{mapping.group}", [operation])
@@ -165,7 +165,7 @@ def _admit(function: AdmissionFunction, raw: JsonObject) -> JsonObject:
         raw["operation"], deep_copy(original), raw.get("oldObject"), raw["userInfo"]["username"], raw["dryRun"]
     )
     try:
-        if _call(function, request) is not None:  # Otherwise `return False` would silently allow the request.
+        if call(function, request) is not None:  # Otherwise `return False` would silently allow the request.
             raise TypeError("an admission function must return None: modify request.object or raise Denied")
     except Denied as denied:
         return {
@@ -178,13 +178,3 @@ def _admit(function: AdmissionFunction, raw: JsonObject) -> JsonObject:
         patch = json.encode([{"op": "replace", "path": "", "value": request.object}])
         response |= {"patchType": "JSONPatch", "patch": base64.b64encode(patch).decode()}
     return response
-
-
-def _convert(function: Callable[[JsonObject, str], Any], request: JsonObject) -> JsonObject:
-    converted = [_call(function, obj, request["desiredAPIVersion"]) for obj in request["objects"]]
-    return {"result": {"status": "Success"}, "convertedObjects": converted}
-
-
-def _call(function: Callable[..., Any], *arguments: object) -> Any:
-    result = function(*arguments)
-    return asyncio.run(result) if inspect.iscoroutine(result) else result

@@ -17,11 +17,13 @@ class ConverterFactory:
 
     caller: Caller = field(default_factory=HttpCaller)
     metrics: ConversionMetrics = field(default_factory=ConversionMetrics)
+    stand_in: Caller | None = None
+    """Gets the calls of all conversion webhooks, if it is set. Admission webhooks still use ``caller``."""
 
     def converter(self, crd_name: str, conversion: JsonObject, kube: KubeVersion) -> Converter:
         """Return the converter for a validated and defaulted ``spec.conversion``."""
         if conversion.get("strategy") == "Webhook":
             from crdkit.apiserver.conversion.webhook import WebhookConverter  # noqa: PLC0415 (few CRDs have a webhook)
 
-            return WebhookConverter(crd_name, conversion, self.caller, self.metrics, kube=kube)
+            return WebhookConverter(crd_name, conversion, self.stand_in or self.caller, self.metrics, kube=kube)
         return NoneConverter()

@@ -32,13 +32,17 @@ def describe_exception(error: BaseException) -> str:
     return f"{type(error).__name__}: {' '.join(str(error).split())}".removesuffix(": ")
 
 
-def _location(error: BaseException) -> tuple[str, int] | None:
+def locate_exception(error: BaseException) -> tuple[str, int] | None:
     """Return the file and the line at which the user's conversion function raised an error, or None if unknown.
 
     That is the deepest traceback frame in the function's own file, so frames in libraries are skipped.
     """
-    places = [(frame.f_code.co_filename, line or 1) for frame, line in traceback.walk_tb(error.__traceback__)][1:]
-    own = [(file, line) for file, line in places if file == places[0][0] != json.__file__]
+    places = [
+        (frame.f_code.co_filename, line or 1)
+        for frame, line in traceback.walk_tb(error.__traceback__)
+        if not frame.f_globals.get("__name__", "").startswith(("crdkit.", "asyncio."))
+    ]
+    own = [(file, line) for file, line in places if file == places[0][0]]
     return own[-1] if own else None
 
 
@@ -60,7 +64,7 @@ class FunctionConverter:
             returned = self._function(json.decode(json.encode(obj)), api_version)
             converted = json.decode(json.encode(returned))
         except (Exception, SystemExit) as error:
-            raise FunctionFailed(f"{subject} failed: {describe_exception(error)}", _location(error)) from error
+            raise FunctionFailed(f"{subject} failed: {describe_exception(error)}", locate_exception(error)) from error
         if type(converted) is not dict:
             raise ConversionFailed(
                 f"{subject} returned {'None' if converted is None else type(returned).__name__}, not an object"
