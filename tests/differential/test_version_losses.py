@@ -105,11 +105,11 @@ WARNINGS = {
     "zero-omitted": Case(INTEGER, 0, GONE),
     "false-added": Case(BOOLEAN, GONE, converted=False),
     "new-default-added": Case(INTEGER, GONE, GONE, new_default=7),
+    "empty-object-omitted": Case(struct(limits=MAP), {}, GONE),
     "map-list-sorted": Case(PORTS, [B, A], [A, B]),
 }
 UNCERTAIN = {
     "number-in-string": Case(STRING, "1.10", "1.1"),
-    "empty-object-omitted": Case(struct(medium=STRING), {}, GONE),
     "object-of-zeros-omitted": Case(struct(insecure=BOOLEAN), {"insecure": False}, GONE, "spec.x.insecure"),
     "object-without-fields-omitted": Case(struct(), {}, GONE),
     "version-with-a-pattern": Case(STRING | {"pattern": r"^v?[0-9]+(\.[0-9]+)*"}, "1.10", "1.1"),
@@ -213,14 +213,15 @@ def rename_size(obj: Json, api_version: str) -> Json:
     return obj | {"apiVersion": api_version, "spec": spec}
 
 
-def test_default_of_a_renamed_field_needs_force(server: Server, tmp_path: Path) -> None:
+def test_default_of_a_renamed_field_is_no_loss(server: Server, tmp_path: Path) -> None:
     new = struct(replicas=INTEGER | {"default": 1}, shards=INTEGER)
     schemas = {"v1": {"spec": struct(size=INTEGER, shards=INTEGER)}, "v2": {"spec": new}}
     with installed_apps(server.url, tmp_path, schemas, rename_size) as apps:
         apps.apply("deployer", "v1", spec={"shards": 1})
         apps.release("v2", v1=True, v2=True)
-        apps.assert_blocked("default/a: spec.size would be added: no value comes back as 1")
-        assert apps.migrate("--force").exit_code == 0
+        result = apps.migrate()
+        assert result.exit_code == 0
+        assert "warning: default/a: spec.size would be added: no value comes back as 1" in result.stderr
         assert apps.get()["spec"] == {"replicas": 1, "shards": 1}
 
 
@@ -347,7 +348,7 @@ def never_convert(obj: Json, api_version: str) -> Json:
 def test_dropped_value_is_lost_even_if_it_is_the_old_default(server: Server, tmp_path: Path) -> None:
     case = Case(INTEGER | {"default": 365}, 365, GONE, new_default=7)
     with stored_in_v1(server.url, tmp_path, case, never_convert) as apps:
-        apps.assert_blocked("default/a and 1 other object: spec.x would be changed: 365 comes back as 7\n")
+        apps.assert_blocked("default/a and 1 other object: spec.x would be lost: 365 comes back as no value\n")
         assert apps.migrate("--force").exit_code == 0
         assert apps.get()["spec"]["x"] == 7
 
@@ -366,7 +367,7 @@ def test_new_default_replaces_a_false_that_is_never_converted(
 ) -> None:
     case = Case(BOOLEAN, before=False, converted=GONE, new_default=True)
     with stored_in_v1(server.url, tmp_path, case, convert) as apps:
-        apps.assert_blocked("default/a and 1 other object: spec.x would be changed: false comes back as true\n")
+        apps.assert_blocked("default/a and 1 other object: spec.x would be lost: it is false")
         assert apps.migrate("--force").exit_code == 0
         assert apps.get()["spec"]["x"] is True
 
@@ -405,7 +406,7 @@ def test_default_of_a_renamed_field_does_not_replace_a_forgotten_false(
 ) -> None:
     convert = move_flag(part, is_forgotten=True, has_omitempty=has_omitempty)
     with stored_false(server, tmp_path, part, {"active": BOOLEAN | {"default": True}}, convert) as apps:
-        apps.assert_blocked(f"default/a: {part}.enabled may be replaced by the default of {part}.active: it is false")
+        apps.assert_blocked(f"default/a: {part}.enabled would be lost: it is false")
         assert apps.migrate("--force").exit_code == 0
         assert apps.get()[part]["active"] is True
 

@@ -464,9 +464,10 @@ def intercept(monkeypatch: pytest.MonkeyPatch, number: int, action: Callable[[],
 
     class Intercepted(Client):
         def call(self, method: str, path: str, *arguments: Json, **keywords: Json) -> Json:
-            requests.append(f"{method} {path}")
-            if len(requests) == number:
-                action()
+            if "example.com" in path:  # The search for dependents also lists all built-in resources.
+                requests.append(f"{method} {path}")
+                if len(requests) == number:
+                    action()
             return super().call(method, path, *arguments, **keywords)
 
     monkeypatch.setattr("crdkit.cli.commands.versions.migrate_storage.Client", Intercepted)
@@ -525,15 +526,14 @@ def test_object_deleted_at_any_request_stays_deleted(apps: Apps, monkeypatch: py
 
 
 def test_similar_objects_share_their_dry_runs(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("crdkit.checkers.versions.migration.migrator._THREADS", 1)
+    monkeypatch.setattr("crdkit.checkers.versions.migration.objects._THREADS", 1)
     for size, name in enumerate("abc", start=1):
         apps.apply("deployer", "v1", name, spec={"size": size})
     apps.release("v2", v1=False, v2=True)
     requests = intercept(monkeypatch, 0, pytest.fail)
     assert_keeps_managers(apps)
     dry_runs = Counter(request.partition("?")[0] for request in requests if "dryRun" in request)
-    # One checks the values. Another may be under way when the first object has shown that the webhook works.
-    assert {dry_runs[f"PATCH {apps.path('v2', name)}"] for name in "bc"} <= {1, 2}
+    assert {dry_runs[f"PATCH {apps.path('v2', name)}"] for name in "bc"} == {1}  # It checks the values.
     assert apps.owners("c") == {"deployer": spec_fields("replicas")}
 
 

@@ -56,6 +56,13 @@ def default_cache_directory() -> Path:
     return _user_directory(platformdirs.user_cache_path, "set HOME or XDG_CACHE_HOME")
 
 
+def default_state_directory(remedy: str) -> Path:
+    """Return the user's state directory for crdkit: on Linux, ``~/.local/state/crdkit``. Raises `NoHomeDirectory`."""
+    import platformdirs  # noqa: PLC0415 (start-up time)
+
+    return _user_directory(platformdirs.user_state_path, remedy)
+
+
 def _user_directory(find: Callable[..., Path], remedy: str) -> Path:
     with suppress(RuntimeError):  # Older releases of platformdirs leave the tilde instead.
         path = find("crdkit", appauthor=False)

@@ -41,6 +41,7 @@ class Apps:
         self.kubeconfig = kubeconfig
         self.singular = f"app{next(_numbers)}"
         self.name = f"{self.singular}s.example.com"
+        self.saved = kubeconfig.with_name(f"saved-{self.singular}")
         self.function = function
         self.conversion: Json = None
         self.schemas = schemas
@@ -93,6 +94,8 @@ class Apps:
 
     def migrate(self, *options: str) -> Result:
         arguments = ["versions", "migrate-storage", f"--kubeconfig={self.kubeconfig}", self.name, *options]
+        if "--dry-run" not in options:
+            arguments.append(f"--save-dir={self.saved}")
         return CliRunner().invoke(main, arguments, catch_exceptions=False)
 
     def assert_migrates(self) -> None:
@@ -126,3 +129,6 @@ def installed_apps(url: str, directory: Path, schemas: Json, function: Function)
         with conversion_webhook(lambda obj, version: apps.function(obj, version)) as apps.conversion:  # noqa: PLW0108
             apps.release("v1", v1=True, v2=True)
             yield apps
+        # Each migration lists all resources, so a CRD must not outlive its webhook. The finalizer would need that too.
+        error_of(client.call, "DELETE", f"{CRDS}/{apps.name}")
+        error_of(client.call, "PATCH", f"{CRDS}/{apps.name}", {"metadata": {"finalizers": None}}, content_type=MERGE)

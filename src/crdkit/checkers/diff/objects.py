@@ -13,6 +13,8 @@ from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.trace.secrets import redactor_for_manifests
 from crdkit.checkers.comparison import compare, removed_fields, show
+from crdkit.checkers.dependents.places import MANAGED_FIELDS, PLACES, Action, Target
+from crdkit.checkers.dependents.survey import survey
 from crdkit.checkers.diff.revisions import Revision, compared_names
 from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -22,7 +24,9 @@ from crdkit.checkers.manifests.find import sources
 from crdkit.checkers.manifests.parse.documents import Document, NoInput, objects, parse, parsed
 from crdkit.checkers.manifests.parse.identity import entry_versions
 from crdkit.checkers.manifests.render.result import Manifests
+from crdkit.checkers.manifests.render.tree import Unrendered
 from crdkit.checkers.report.escaping import without_credentials
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 
 @record
@@ -46,6 +50,8 @@ class AffectedObject:
     """The versions in the object's managedFields that lack stored fields, if the conversion webhook is removed."""
     defaulted: JsonObject = field(default_factory=dict)
     """The values that new defaults give the object, by the path of their field."""
+    dependencies: list[str] = field(default_factory=list)
+    """The other places in which the object names a version that is no longer served, each with its remedy."""
 
     def as_json(self) -> JsonObject:
         """Return the object as ``crdkit diff -o json`` prints it, with its file and line joined in ``source``."""
@@ -61,6 +67,8 @@ class AffectedObject:
             yield "loses fields"
         elif self.stale_versions or self.unconverted_versions:
             yield "can no longer be changed with server-side apply"
+        elif self.dependencies:
+            yield "depends on a version that is no longer served"
         else:
             yield "is changed by new defaults"
         yield from self.errors
@@ -71,6 +79,7 @@ class AffectedObject:
             yield f"metadata.managedFields: names the removed version {version}; {remedy}"
         for version in self.unconverted_versions:
             yield f"metadata.managedFields: names {version}, which needs the removed conversion webhook; {remedy}"
+        yield from self.dependencies
 
 
 @record(frozen=False)
@@ -78,13 +87,17 @@ class ObjectReport:
     """The result of checking existing custom resources against changed CRDs.
 
     ``affected`` lists the objects that become invalid or change. ``skipped`` counts objects of other kinds or versions.
-    ``files`` has the manifests of each source that is not a cluster.
+    ``files`` has the manifests of each source that is not a cluster, and what could not be listed in one that is.
     """
 
     checked: int = 0
     skipped: int = 0
     affected: list[AffectedObject] = field(default_factory=list)
     files: list[Manifests] = field(default_factory=list)
+    is_complete: bool = True
+    """Whether everything that can depend on a withdrawn version could be listed."""
+    mentions: list[str] = field(default_factory=list)
+    """The objects that name a withdrawn version, and work without it."""
 
 
 def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -> ObjectReport:
@@ -110,6 +123,8 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
             report.checked += 1
             if affected := _check(document, crd, new.load(crd.name) if crd.name in new.documents else None):
                 report.affected.append(affected)
+        if source.startswith(sources.CLUSTER):
+            _add_dependents(report, source, crds, new)
     read = objects(item for manifests in report.files for item in manifests.inputs)
     hide = redactor_for_manifests(document.value for document in read).text
     report.affected = [replace(affected, errors=list(map(hide, affected.errors))) for affected in report.affected]
@@ -126,6 +141,37 @@ def _fetch(source: str, crds: list[InternalCRD], new: Revision) -> Iterator[Docu
         for version in versions[:1]:
             for name, data in sources.fetch_objects(source, version.api_version, crd.kind, crd.stored.names.plural):
                 yield from parsed(parse(data, name))
+
+
+def _add_dependents(report: ObjectReport, source: str, crds: list[InternalCRD], new: Revision) -> None:
+    """Add the objects of a cluster that depend on a version which the new CRDs remove or no longer serve."""
+    targets = []
+    for crd in crds:
+        if crd.name in new.documents:
+            successor = new.load(crd.name)
+            is_removed = not all(successor.stored.version(version.name) for version in crd.stored.versions)
+            if is_removed or set(crd.versions) - set(successor.versions):
+                targets.append(Target(crd.stored.raw, successor.versions))
+    with sources.connect(source, "objects") as client:
+        # managedFields may name an unserved version, so `_check` has looked for them.
+        found = survey(client, targets, [place for place in PLACES if place is not MANAGED_FIELDS])
+    if found.unchecked:
+        report.is_complete = False
+        entry = Unrendered(source, "", Unchecked(Reason.UNREADABLE, message=found.describe_unchecked()))
+        report.files.append(Manifests(unrendered=[entry], fail_on_unchecked=new.options.fail_on_unchecked))
+    affected = {(obj.kind, obj.name): obj for obj in report.affected}
+    for dependent in found.dependents:
+        key = dependent.resource.kind, dependent.key
+        if dependent.version not in dependent.target.versions:  # It was gone before this change.
+            continue
+        if dependent.place.action is Action.MENTION:
+            report.mentions.append(f"{dependent}: {dependent.explanation}")
+            continue
+        if key not in affected:
+            affected[key] = AffectedObject(f"{source}/{dependent.name}", 1, *key, [], [], updatable=True)
+            report.affected.append(affected[key])
+            report.checked += all(crd.name != dependent.resource.name for crd in crds)
+        affected[key].dependencies.append(dependent.explanation)
 
 
 def _check(document: Document, old: InternalCRD, new: InternalCRD | None) -> AffectedObject | None:
@@ -157,11 +203,10 @@ def _check(document: Document, old: InternalCRD, new: InternalCRD | None) -> Aff
     # nullable. The server reports neither as an unknown field.
     dropped = removed_fields(before[-1].object, after[-1].object)
     pruned = sorted(map(format_path, {*after[0].unknown_paths, *dropped}))
-    stale = sorted(
-        version
-        for version in entry_versions(document.value)
-        if old.stored.version(version) and not new.stored.version(version)
+    named = MANAGED_FIELDS.old_versions(
+        document.value, Target(old.stored.raw, [each.name for each in new.stored.versions])
     )
+    stale = [version for version in named if old.stored.version(version)]
     unconverted = _unconverted_versions(document.value, old, new)
     defaulted = _new_defaults(stored, old, new)
     affected = AffectedObject(

@@ -86,7 +86,7 @@ class Client:
             message += "; like kubectl, crdkit sends credentials only over HTTPS"
         raise ApiError(code, storage_errors.summarize(message), status)
 
-    def list(self, path: str, **query: str) -> Iterator[JsonObject]:
+    def list(self, path: str, *, accept: str = "application/json", **query: str) -> Iterator[JsonObject]:
         """Yield every object of a collection, fetching it page by page. Raises the errors of `call`.
 
         If the continue token expires, listing resumes from the replacement token that the server offers.
@@ -95,7 +95,8 @@ class Client:
         while token not in used:
             used.add(token)
             try:
-                page = self.call("GET", f"{path}?{urlencode({**query, 'limit': PAGE_SIZE, 'continue': token})}")
+                url = f"{path}?{urlencode({**query, 'limit': PAGE_SIZE, 'continue': token})}"
+                page = self.call("GET", url, accept=accept)
             except ApiError as error:
                 token = string_at(error.status, "metadata", "continue")
                 if error.code != HTTPStatus.GONE or not token:

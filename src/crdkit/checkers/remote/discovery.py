@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from http import HTTPStatus
 from typing import TYPE_CHECKING, Final, NamedTuple
 from urllib.parse import quote
@@ -23,8 +23,18 @@ class ServedKind(NamedTuple):
 
     plural: str
     is_namespaced: bool
-    is_readable: bool
+    verbs: Sequence[Json]
     subresource_kinds: frozenset[str] = frozenset()
+
+    @property
+    def is_readable(self) -> bool:
+        """Whether a client can get an object."""
+        return "get" in self.verbs
+
+    @property
+    def is_collectable(self) -> bool:
+        """Whether the garbage collector handles the objects."""
+        return all(verb in self.verbs for verb in ("list", "watch", "delete"))
 
 
 @record
@@ -83,12 +93,12 @@ def _api_versions(client: Client, root: str) -> Iterator[tuple[str, list[tuple[s
 
 def _aggregated_kind(entry: Json) -> tuple[str, ServedKind]:
     is_namespaced = string_at(entry, "scope") == "Namespaced"
-    is_readable = "get" in items_at(entry, "verbs")
+    verbs = items_at(entry, "verbs")
     subresource_kinds = set()
     for subresource in items_at(entry, "subresources"):
         if kind := string_at(subresource, "responseKind", "kind"):
             subresource_kinds.add(kind)
-    served = ServedKind(string_at(entry, "resource"), is_namespaced, is_readable, frozenset(subresource_kinds))
+    served = ServedKind(string_at(entry, "resource"), is_namespaced, verbs, frozenset(subresource_kinds))
     return string_at(entry, "responseKind", "kind"), served
 
 
@@ -105,6 +115,6 @@ def _listed_kinds(client: Client, path: str) -> list[tuple[str, ServedKind]] | N
                 string_at(each, "kind") for name, each in entries.items() if name.startswith(f"{plural}/")
             )
             is_namespaced = value_at(entry, "namespaced") is True
-            served = ServedKind(plural, is_namespaced, "get" in items_at(entry, "verbs"), others)
+            served = ServedKind(plural, is_namespaced, items_at(entry, "verbs"), others)
             kinds.append((string_at(entry, "kind"), served))
     return kinds

@@ -95,15 +95,16 @@ def diff(
     """
     reading = replace(reading, fail_on_unchecked=fail_on.unchecked)
     revisions = read_revisions(old, new, reading)
-    changes = _compare(*revisions, checks_objects=old in objects)
     affected = check_objects(objects, *revisions) if objects else None
+    changes = _compare(*revisions, checks_objects=old in objects and bool(affected and affected.is_complete))
     inputs.warn_if_nothing_to_render(reading)
     lost = lost_to_failures(*revisions)
     unchecked: list[Finding] = []
     for manifests in (revisions[0].manifests, revisions[1].manifests, *(affected.files if affected else ())):
         found = _unchecked(manifests, fail_on, hides_crds=bool(lost) and manifests is revisions[1].manifests)
         unchecked += [finding for finding in found if finding not in unchecked]
-    for hint in revisions[1].manifests.hints or revisions[0].manifests.hints:
+    hints = revisions[1].manifests.hints or revisions[0].manifests.hints
+    for hint in hints + (affected.mentions if affected else []):
         reporting.warn(hint)
     ignored_fields = values["ignore_field"]
     ignored_versions = values["ignore_version"]

@@ -40,6 +40,11 @@ def crd(stored: str, **spec: Json) -> Json:
     }
 
 
+@pytest.fixture(autouse=True)
+def state_directory(monkeypatch, tmp_path):
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+
+
 @pytest.fixture
 def server() -> Iterator[Server]:
     with Server(controllers=False) as server:
@@ -53,8 +58,10 @@ def api(server: Server) -> Iterator[client.Client]:
 
 
 def run(server: Server, *arguments: str) -> tuple[int, str, str]:
+    """Run the command, and return its status and output, without the lines that name the saved files."""
     result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", server.kubeconfig, *arguments])
-    return result.exit_code, result.stdout, result.stderr
+    lines = [line for line in result.stdout.splitlines(keepends=True) if ": saved the objects as " not in line]
+    return result.exit_code, "".join(lines), result.stderr
 
 
 def create_kilns(api: client.Client, count: int) -> None:
@@ -146,8 +153,7 @@ def test_loses_fields_only_when_forced(server, api):
     server.apply(renaming_crd("v1beta1"))
     server.apply({"apiVersion": "example.com/v1beta1", "kind": "Kiln", "metadata": {"name": "a"}, "color": "blue"})
     server.apply(renaming_crd("v1"))
-    loss = f"{NAME}: color would be lost: it is in v1beta1 but not in v1\n"
-    loss += f'{NAME}: default/a: color would be lost: "blue" comes back as no value\n'
+    loss = f'{NAME}: default/a: color would be lost: "blue" comes back as no value\n'
     assert run(server, "--dry-run")[::2] == (1, loss)
     assert run(server) == (
         1,
@@ -159,6 +165,17 @@ def test_loses_fields_only_when_forced(server, api):
     server.apply(renaming_crd("v1"))
     done = f"{NAME}: 1 object written; now stored only as v1\n{NAME}: converted the managedFields of 1 object\n"
     assert run(server, "--force") == (0, done, loss)
+
+
+def test_removed_field_counts_only_if_an_object_has_it_or_cannot_be_read(server, api):
+    server.apply(renaming_crd("v1beta1"))
+    create_kilns(api, 1)
+    unserved = renaming_crd("v1")
+    unserved["spec"]["versions"][0]["served"] = False
+    server.apply(unserved)
+    assert "color would be lost: it is in v1beta1 but not in v1" in run(server)[2]
+    server.apply(renaming_crd("v1"))
+    assert run(server)[::2] == (0, "")
 
 
 def test_nothing_is_lost_without_objects(server):
@@ -225,7 +242,7 @@ def stored_crd(**spec: Json) -> Json:
     ],
 )
 def test_malformed_crd_is_an_error(tmp_path, monkeypatch, names, response, problem):
-    monkeypatch.setattr(client.Client, "call", lambda *_: response if names else {"items": [response]})
+    monkeypatch.setattr(client.Client, "call", lambda *_, **__: response if names else {"items": [response]})
     path = write_kubeconfig(tmp_path, {"server": "https://127.0.0.1:1"})
     result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path), *names])
     assert result.exit_code == 2
@@ -235,7 +252,7 @@ def test_malformed_crd_is_an_error(tmp_path, monkeypatch, names, response, probl
 
 def test_listed_object_without_a_uid_is_an_error(server, monkeypatch):
     server.apply(crd("v1"))
-    monkeypatch.setattr(client.Client, "list", lambda *_: [{"metadata": {"name": "a"}}])
+    monkeypatch.setattr(client.Client, "list", lambda *_, **__: [{"metadata": {"name": "a"}}])
     code, _, stderr = run(server, NAME)
     assert (code, "unexpected response for a: it has no metadata.uid" in stderr) == (1, True)
 
@@ -269,18 +286,17 @@ def test_an_object_takes_one_dry_run_and_one_write(server, api, monkeypatch):
     requests = record_object_requests(monkeypatch)
     assert run(server, NAME)[0] == 0
     kinds = Counter((method, path.partition("/")[0], "dryRun" in path) for method, path in requests)
-    assert kinds == {("PATCH", "v1", True): 5, ("PATCH", "v1", False): 5}
+    assert kinds == {("PATCH", "v1beta1", True): 5, ("PATCH", "v1", False): 5}
 
 
-def test_the_old_version_gets_a_dry_run_if_the_write_changes_a_value(server, api, monkeypatch):
+def test_a_new_default_is_a_warning(server, api):
     server.apply(crd("v1beta1"))
     create_kilns(api, 1)
     defaulting, schema = crd("v1"), {"type": "object", "properties": {"heat": {"type": "integer", "default": 900}}}
     defaulting["spec"]["versions"][1]["schema"] = {"openAPIV3Schema": schema}
     server.apply(defaulting)
-    requests = record_object_requests(monkeypatch)
-    assert "heat would be added" in run(server, NAME)[2]
-    assert {path.partition("/")[0] for _, path in requests if "dryRun" in path} == {"v1beta1", "v1"}
+    warning = f"{NAME}: warning: default/k0: heat would be added: no value comes back as 900\n"
+    assert run(server, NAME)[::2] == (0, warning)
 
 
 @pytest.mark.parametrize("is_dry_run", [True, False])

@@ -53,6 +53,7 @@ def api(kubeconfig, monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     Path("new.json").write_bytes(json.encode(crd("v2", v2=True)))
     monkeypatch.setenv("KUBECONFIG", kubeconfig)
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     with closing(Client(load_context([Path(kubeconfig)]))) as api:
         install(api, crd("v1", v1=True))
         apply(api, "v1", a=1, b=1)

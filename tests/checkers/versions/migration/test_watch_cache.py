@@ -185,7 +185,7 @@ def test_forgotten_zero_is_found_if_its_field_has_become_an_object(apps: Apps) -
     }
     apps.function = moving("heated", "heated", forgets=True)
     apps.release("v2", v1=True, v2=True)
-    assert "spec.heated may be replaced by the default of spec.heated.enabled" in apps.migrate().stderr
+    assert "spec.heated would be lost: it is false" in apps.migrate().stderr
     assert apps.stored_versions() == ["v1", "v2"]
 
 
@@ -197,5 +197,5 @@ def test_moved_zero_that_cannot_be_checked_stops_the_migration(server: Server, a
     apps.function = moving("heated", "warm")
     apps.release("v2", v1=True, v2=True)
     server.faults.fail(403, verb="create", kind=apps.singular.title(), times=None)
-    assert "no dry run shows that the webhook converts it" in apps.migrate().stderr
+    assert "no dry run shows that the webhook converts the field" in apps.migrate().stderr
     assert apps.stored_versions() == ["v1", "v2"]

@@ -1,18 +1,21 @@
-"""``crdkit versions migrate-storage``: rewrites the objects of a cluster in their storage version.
+"""``crdkit versions migrate-storage``: makes a cluster independent of the old versions of a CRD.
 
-An old version can be removed from a CRD only when no object is stored in it, and no managedFields entry names it. The
-migration gets there through the Kubernetes API alone, so it needs no access to etcd or to the conversion webhook:
+The migration uses the Kubernetes API alone, so it needs no access to etcd or to the conversion webhook, and it changes
+neither the CRD's ``spec`` nor its webhook. The command runs these stages:
 
-1. `crds` lists the objects, and `migrator` checks each with dry runs before it writes any. `lost_values` finds the
-   values that the conversion would lose or change, and `forgotten_zeros` those that only seem to be kept. An object is
-   read by itself only if its listed copy is outdated. `watch_cache` first makes the server forget its conversions.
-2. `entry_conversion` converts the managedFields of each object, so that every field manager keeps its fields. Without a
-   webhook, the paths usually stay the same; `merge_types` finds the exceptions.
-3. If the paths may differ, `object_fields` lists the fields of the object, and `probes` changes each field in a dry run
-   to see which old fields change with it. `sources` removes the side effects from these observations, and `ownership`
-   gives each field to the managers of its sources.
-4. `migrator` patches each object with its new managedFields (`managed_fields`), which also stores it again. At the end,
-   it removes the old versions from the CRD's ``status.storedVersions``.
+1. `qualify` checks the objects with dry runs. `lost_values` compares each with its response, and `carried_fields` asks
+   the webhook about the fields that have zeros. `watch_cache` then makes the server forget its earlier conversions.
+2. `save` writes the objects to a file.
+3. `write` patches each object, which stores it again. The patch has the managedFields from `entry_conversion`, and the
+   annotation from `last_applied`.
+4. `repair` moves the ownerReferences of the children.
+5. *Verify* looks for what still depends on an old version, with the table of `crdkit.checkers.dependents`.
+6. `trim` removes the old versions from the CRD's ``status.storedVersions``.
+
+Without a webhook, the paths in managedFields usually stay the same; `merge_types` finds the exceptions. If they may
+differ, `object_fields` lists the fields of the object, and `probes` changes each field in a dry run to see which old
+fields change with it. `sources` removes the side effects from these observations, and `ownership` gives each field to
+the managers of its sources.
 
 The modules use these terms:
 
@@ -25,7 +28,4 @@ The modules use these terms:
   ``spec.replicas``, the source of ``spec.replicas`` is ``spec.size``.
 - An object or a list is *granular* if its parts can have different managers, and otherwise *atomic*. An *item* is a
   list item or a map entry. A *container* is a granular field that is no item, such as ``spec``.
-
-The migration changes neither the CRD's ``spec`` nor its webhook. If it cannot show that an object keeps its values and
-field managers, it stops unless it is forced.
 """

@@ -4,7 +4,7 @@ import logging
 import time
 from collections.abc import Callable, Iterator, Sequence
 from http import HTTPStatus
-from itertools import repeat
+from itertools import repeat, takewhile
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd import decoding, versions
@@ -19,9 +19,10 @@ from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.kinds import storage_version_hash
 from crdkit.apiserver.conversion.losses import find_pruned_fields
+from crdkit.checkers.dependents.places import PLACES, Action, Target
+from crdkit.checkers.dependents.survey import survey
 from crdkit.checkers.manifests.parse.identity import entry_versions
 from crdkit.checkers.remote.client import ApiError, Client
-from crdkit.checkers.versions.migration.entry_conversion import uses_webhook
 
 logger = logging.getLogger(__name__)
 
@@ -75,6 +76,26 @@ def version_schemas(crd: JsonObject) -> dict[str, Structural]:
     return {version["name"]: structural.build(version_schema(version) or {}) for version in crd["spec"]["versions"]}
 
 
+def uses_webhook(crd: JsonObject) -> bool:
+    """Return whether a CRD has a conversion webhook.
+
+    Only a webhook can move a field to another path. Without one, a conversion changes just the ``apiVersion``.
+    """
+    return bool(value_at(crd, "spec", "conversion", "strategy") == "Webhook")
+
+
+def target(crd: JsonObject) -> Target:
+    """Return a CRD with the versions that a migration keeps: the new one, and later ones that were never stored."""
+    new = {storage_version(crd), write_version(crd) or storage_version(crd)}
+    later = takewhile(lambda version: version not in new, served_versions(crd))
+    return Target(crd, new | (set(later) - set(stored_versions(crd))))
+
+
+def is_withdrawn(crd: JsonObject, version: str) -> bool:
+    """Return whether an old version is not served, or could be removed once ``storedVersions`` is trimmed."""
+    return version in stored_versions(crd) or version not in served_versions(crd)
+
+
 def has_status(crd: JsonObject, version: str) -> bool:
     """Return whether a version of a CRD has the status subresource."""
     (entry,) = (entry for entry in crd["spec"]["versions"] if entry["name"] == version)
@@ -93,11 +114,19 @@ def needs_migration(crd: JsonObject) -> bool:
 
 
 def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
-    """Return the named CRDs, or all that need migration if ``names`` is empty. Raises `ApiError`."""
+    """Return the named CRDs, or all that need migration if ``names`` is empty. Raises `ApiError`.
+
+    A CRD whose ``storedVersions`` is trimmed needs one if a place that can be repaired names an unserved version.
+    """
     if names:
         return [checked(client.call("GET", f"{CRDS}/{name}")) for name in names]
-    crds = map(checked, client.list(CRDS))
-    return [crd for crd in crds if needs_migration(crd) or _names_unserved_version(client, crd)]
+    crds = list(map(checked, client.list(CRDS)))
+    trimmed = [crd for crd in crds if is_true(crd, "Established") and not needs_migration(crd)]
+    targets = [Target(crd, {*served_versions(crd), storage_version(crd)}) for crd in trimmed]
+    found = survey(client, targets, [place for place in PLACES if place.action is Action.REPAIR])
+    # If the objects of a CRD cannot be listed, its migration reports the error.
+    stale = {dependent.target.name for dependent in found.dependents} | found.unchecked.keys()
+    return [crd for crd in crds if needs_migration(crd) or crd["metadata"]["name"] in stale]
 
 
 def checked(crd: JsonObject) -> JsonObject:
@@ -126,26 +155,6 @@ def require(obj: JsonObject, *fields: str) -> None:
 
 def _unexpected(obj: JsonObject, problem: str) -> ApiError:
     return ApiError(HTTPStatus.OK, f"unexpected response for {string_at(obj, 'metadata', 'name')}: {problem}", {})
-
-
-def _names_unserved_version(client: Client, crd: JsonObject) -> bool:
-    """Return whether a CRD's objects may have managedFields for a version that is not served or was removed."""
-    if not is_true(crd, "Established"):
-        return False
-    try:
-        return has_stale_entries(crd, scan(client, crd, lambda: None))
-    except ApiError:
-        return True  # The migration reports the error, and continues with other CRDs.
-
-
-def has_stale_entries(crd: JsonObject, objects: Sequence[ObjectReference]) -> bool:
-    """Return whether the managedFields of any object name a version that the CRD does not serve.
-
-    Such a CRD needs a migration even if ``storedVersions`` is already trimmed: server-side apply fails for those
-    objects once the version is removed.
-    """
-    served = served_versions(crd)
-    return any(reference.other_versions.difference(served) for reference in objects)
 
 
 def wait_until_served(client: Client, crd: JsonObject) -> str:
@@ -177,8 +186,8 @@ def _discovery_mismatch(client: Client, crd: JsonObject) -> str:
 def predict_losses(crd: JsonObject) -> list[str]:
     """Return a message for each loss that a migration of a CRD may cause, and that reading its objects cannot show.
 
-    Without a webhook, the messages name the fields that the storage version lacks, which the server prunes from its
-    responses too. With a webhook, they name the stored versions that are not served, whose values cannot be read.
+    They are about stored versions that are not served, whose values cannot be read. With a webhook, the messages name
+    those versions, and without one the fields that the migration would prune.
     """
     if uses_webhook(crd):
         unserved = set(stored_versions(crd)) - set(served_versions(crd))
@@ -194,11 +203,11 @@ def predict_losses(crd: JsonObject) -> list[str]:
     schemas = version_schemas(crd)
     targets = dict.fromkeys(filter(None, (storage_version(crd), write_version(crd))))
     return [
-        f"{format_path(path)} would be lost: it is in {source} but not in {target}"
+        f"{format_path(path)} would be lost: it is in {source} but not in {new}"
         for source in stored_versions(crd)
-        if source in schemas  # A client can write any name to the status.
-        for target in targets
-        for path in find_pruned_fields(schemas[source], schemas[target])
+        if source in schemas and source not in served_versions(crd)  # A client can write any name to the status.
+        for new in targets
+        for path in find_pruned_fields(schemas[source], schemas[new])
     ]
 
 

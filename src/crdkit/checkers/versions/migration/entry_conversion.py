@@ -6,8 +6,9 @@ decides whether the paths can stay, or whether dry runs (`probes`) must find out
 """
 
 import hashlib
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cache, cached_property, partial
+from http import HTTPStatus
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.schemas import version_schema
@@ -20,13 +21,16 @@ from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.managedfields import type_converter
 from crdkit.apiserver.managedfields.entries import ManagedFields, VersionedSet
 from crdkit.apiserver.managedfields.fieldpath import sets
-from crdkit.apiserver.managedfields.fieldpath.sets import EMPTY, FieldSet
+from crdkit.apiserver.managedfields.fieldpath.sets import EMPTY, FieldSet, Path
 from crdkit.apiserver.managedfields.typed.list_items import InvalidListItem
 from crdkit.apiserver.managedfields.typed.schema import Type
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
 from crdkit.checkers.comparison import CONVERTIBLE_METADATA
 from crdkit.checkers.remote.client import ApiError, Client
+from crdkit.checkers.versions.migration.crds import uses_webhook
 from crdkit.checkers.versions.migration.lost_values import with_defaults
 from crdkit.checkers.versions.migration.managed_fields import (
+    ATTEMPTS,
     is_empty_at,
     present_fields,
     read_entries,
@@ -36,17 +40,17 @@ from crdkit.checkers.versions.migration.managed_fields import (
 from crdkit.checkers.versions.migration.merge_types import fits_merge_types, merge_types_differ
 from crdkit.checkers.versions.migration.object_fields import Field, list_fields, unmanaged_values
 from crdkit.checkers.versions.migration.ownership import Ownership, resolve_ownership
-from crdkit.checkers.versions.migration.probes import Prober, SourceField
-from crdkit.checkers.versions.migration.sources import Observations, OldFields
+from crdkit.checkers.versions.migration.probes import (
+    FIELD_MANAGER,
+    REJECTED_CONTENT,
+    Prober,
+    SourceField,
+    apply_configuration,
+)
+from crdkit.checkers.versions.migration.sources import Observations, OldFields, SourcesByPath
 
 UNDETERMINED: Final = "cannot determine the field managers"
 """The beginning of each message about an object whose new field managers could not be worked out."""
-_ATTEMPTS: Final = 5
-"""How often the dry runs for an object are started again if other clients change it in the meantime.
-
-It only bounds the work for an object that a controller changes all the time. After the last attempt, the object gets a
-problem, so that it is not migrated unless the user forces that.
-"""
 
 
 class Conversion(NamedTuple):
@@ -55,14 +59,8 @@ class Conversion(NamedTuple):
     obj: JsonObject
     entries: list[JsonObject]
     problems: Sequence[str]
-
-
-def uses_webhook(crd: JsonObject) -> bool:
-    """Return whether a CRD has a conversion webhook.
-
-    Only a webhook can move a field to another path. Without one, a conversion changes just the ``apiVersion``.
-    """
-    return bool(value_at(crd, "spec", "conversion", "strategy") == "Webhook")
+    sources: SourcesByPath
+    """The sources that dry runs have found for the object's fields."""
 
 
 class EntryConverter:
@@ -79,6 +77,7 @@ class EntryConverter:
         self._versions = {f"{crd['spec']['group']}/{entry['name']}": entry for entry in crd["spec"]["versions"]}
         self._known: dict[bytes, Ownership] = {}
         """The results of earlier dry runs, by the `_signature` of their object."""
+        self._converted_defaults: set[frozenset[str]] = set()
 
     @cached_property
     def _schemas(self) -> dict[str, Structural]:
@@ -88,40 +87,74 @@ class EntryConverter:
     def _types(self) -> dict[str, Type]:
         return {name: type_converter.from_structural(schema, DEFAULT) for name, schema in self._schemas.items()}
 
-    def lacks_defaults(self, obj: JsonObject) -> bool:
-        """Return whether an object lacks defaults of the new version, as it can if it is stored in another version.
+    def needs_apply(self, obj: JsonObject) -> bool:
+        """Return whether an empty server-side apply must store an object before it is patched.
 
-        The migration then stores the object with an empty server-side apply before it patches it. Otherwise the patch
-        would add those defaults, and become their field manager.
+        That is needed if the object lacks defaults of the new version. A patch would become the field manager of the
+        defaults that it adds, and of the atomic values that contain them, whereas an empty apply owns nothing. An apply
+        is not used if the object has no managedFields, or if they name a version that the CRD no longer has.
         """
         if self._crd["spec"].get("preserveUnknownFields"):  # Such a CRD has no defaults.
             return False
-        return with_defaults(obj, self._schemas[self._api_version]) != obj
+        lacks_defaults = with_defaults(obj, self._schemas[self._api_version]) != obj
+        return lacks_defaults and bool(read_entries(obj)) and not self._names_removed_version(obj)
 
-    def names_removed_version(self, obj: JsonObject) -> bool:
+    def defaulted_fields(self, obj: JsonObject) -> list[Path]:
+        """Return the fields that the defaults of the new version would add to an object, or change."""
+        try:
+            values = {field.path: field.value for field in self.fields(obj)}
+            fields = self.fields(with_defaults(obj, self._schemas[self._api_version]))
+        except InvalidListItem:  # The conversion of its entries reports that.
+            return []
+        return [field.path for field in fields if not field.is_granular and values.get(field.path) != field.value]
+
+    def try_with_defaults(self, path: str, obj: JsonObject) -> None:
+        """Apply an object with its new defaults in a dry run. Raises `ApiError` if the webhook cannot convert that.
+
+        The migration stores those defaults before it converts the managedFields, so it would find out too late. The
+        dry run is made once for each set of defaults.
+        """
+        if not (uses_webhook(self._crd) and self.needs_apply(obj)):
+            return
+        defaults = frozenset(name for field in self.defaulted_fields(obj) for name in field if name.startswith("f:"))
+        if defaults in self._converted_defaults:
+            return
+        content: JsonObject = with_defaults(obj, self._schemas[self._api_version]) | {"metadata": {}}
+        url = f"{path}?dryRun=All&force=true&fieldManager={FIELD_MANAGER}"
+        try:
+            self._client.call("PATCH", url, apply_configuration(obj, content), content_type=APPLY_PATCH)
+        except ApiError as error:
+            # Validation comes after the conversion, and a conflict means that the object has been deleted.
+            if error.code not in (*REJECTED_CONTENT, HTTPStatus.CONFLICT):
+                raise
+        else:
+            self._converted_defaults.add(defaults)
+
+    def _names_removed_version(self, obj: JsonObject) -> bool:
         """Return whether an object's managedFields name a version that the CRD lacks, so that it cannot be applied.
 
         The server rejects every server-side apply to such an object, which rules out the dry runs of `probes`.
         """
         return any(entry.api_version not in self._versions for entry in read_entries(obj).values())
 
-    def convert(self, path: str, obj: JsonObject) -> Conversion:
+    def convert(self, path: str, obj: JsonObject, listed: Mapping[str, JsonObject]) -> Conversion:
         """Convert the managedFields of ``obj``, which was read from the URL path ``path``. Raises `ApiError`.
 
         Dry runs are needed if the CRD has a webhook, or if a list or a map is merged differently in the new version.
         They are impossible if an entry names a version that the CRD no longer has. The paths then stay as they are,
         with a problem for each manager whose fields may have moved.
 
-        The result has the latest state of the object, if the object had to be read again.
+        ``listed`` has the object in other versions, as far as it has been read. The result has the latest state of the
+        object, if the object had to be read again.
         """
         if not self._old_entries(obj) or self._crd["spec"].get("preserveUnknownFields"):
             return _conversion(obj, self._same_paths(obj))
         try:
-            if self.names_removed_version(obj):
+            if self._names_removed_version(obj):
                 return _conversion(obj, self._same_paths(obj, *self._describe_removed_versions(obj)))
             if not uses_webhook(self._crd) and not any(map(self._changes_merge_type, self._old_entries(obj).values())):
                 return _conversion(obj, self._same_paths(obj))
-            return self._convert_by_dry_runs(path, obj)
+            return self._convert_by_dry_runs(path, obj, listed)
         except InvalidListItem as error:
             return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: {error}"))
 
@@ -165,19 +198,19 @@ class EntryConverter:
         if entry.api_version in self._versions:
             return not self._changes_merge_type(entry)
         owned = sets.union_all([other.fields for other in read_entries(obj).values()])
-        fields = self._fields(obj)
+        fields = self.fields(obj)
         if present != entry.fields and unmanaged_values(fields, owned):
             # The missing fields may have become the unowned values, by a webhook that was removed with the version.
             return False
         return fits_merge_types(_convertible(present), fields, owned)
 
-    def _convert_by_dry_runs(self, path: str, obj: JsonObject) -> Conversion:
+    def _convert_by_dry_runs(self, path: str, obj: JsonObject, listed: Mapping[str, JsonObject]) -> Conversion:
         """Convert the managedFields with dry runs, or with the result for an earlier object of the same `_signature`.
 
         The dry runs act on the live object. If another client changes its signature meanwhile, they are started again.
         """
-        for _ in range(_ATTEMPTS):
-            empty = self._read_empty_fields(path, obj)
+        for attempt in range(ATTEMPTS):
+            empty = self._read_empty_fields(path, obj, {} if attempt else listed)
             signature = self._signature(obj, empty)
             uid = obj["metadata"]["uid"]
             if signature in self._known:
@@ -194,7 +227,7 @@ class EntryConverter:
                 return _conversion(obj, ownership)
         return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: other clients keep changing the object"))
 
-    def _read_empty_fields(self, path: str, obj: JsonObject) -> list[SourceField]:
+    def _read_empty_fields(self, path: str, obj: JsonObject, listed: Mapping[str, JsonObject]) -> list[SourceField]:
         """Return the fields of old entries that are empty, zero or absent in their own version, if that can be read.
 
         A Go webhook omits such values, so it is no loss if these fields have no counterpart in the new version.
@@ -204,8 +237,9 @@ class EntryConverter:
         for api_version in sorted({entry.api_version for entry in entries}):
             if not self._versions[api_version]["served"]:
                 continue
+            url = path.replace(self._api_version, api_version, 1)
             try:
-                old = self._client.call("GET", path.replace(self._api_version, api_version, 1))
+                old = listed.get(version_name(api_version)) or self._client.call("GET", url)
             except ApiError:
                 # The fields of this version then count as having values, like the fields of a version that is not
                 # served.
@@ -214,8 +248,9 @@ class EntryConverter:
             empty += [SourceField(api_version, field) for field in sets.paths(owned) if is_empty_at(old, field)]
         return empty
 
-    def _fields(self, obj: JsonObject) -> list[Field]:
-        return list_fields(obj, self._types[self._api_version], self._schemas[self._api_version])
+    def fields(self, obj: JsonObject) -> list[Field]:
+        """Return the fields of an object in any version of the CRD. Raises `InvalidListItem`."""
+        return list_fields(obj, self._types[obj["apiVersion"]], self._schemas[obj["apiVersion"]])
 
     def _signature(self, obj: JsonObject, empty: Sequence[SourceField]) -> bytes:
         """Return a hash that is equal for objects whose managedFields are assumed to convert in the same way.
@@ -226,7 +261,7 @@ class EntryConverter:
         """
         fields = [
             [str(field.location), *field.path, field.value if field.schema.enum else bool(field.value)]
-            for field in self._fields(obj)
+            for field in self.fields(obj)
         ]
         entries = [
             [*manager, entry.api_version, _convertible(entry.fields)]
@@ -244,7 +279,7 @@ class EntryConverter:
         old = {
             manager: entry.with_fields(_convertible(entry.fields)) for manager, entry in self._old_entries(obj).items()
         }
-        fields = {field.path: field for field in self._fields(obj)}
+        fields = {field.path: field for field in self.fields(obj)}
         has_status = value_at(self._versions[self._api_version], "subresources", "status") is not None
         prober_for = cache(partial(Prober, self._client, path, obj=obj, old=old))
         effects = {}
@@ -265,7 +300,8 @@ def _conversion(obj: JsonObject, ownership: Ownership) -> Conversion:
         manager: sets.union(owned, _fixed_metadata(entries[manager].fields))
         for manager, owned in ownership.fields.items()
     }
-    return Conversion(obj, replace_entries(obj, fields), [*ownership.undetermined, *ownership.losses])
+    problems = [*ownership.undetermined, *ownership.losses]
+    return Conversion(obj, replace_entries(obj, fields), problems, ownership.sources or {})
 
 
 def _fixed_metadata(fields: FieldSet) -> FieldSet:

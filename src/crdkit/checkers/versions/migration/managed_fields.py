@@ -5,6 +5,9 @@ apply fails for the object (https://github.com/kubernetes/kubernetes/issues/1119
 """
 
 from collections.abc import Mapping
+from http import HTTPStatus
+from typing import Final
+from urllib.parse import urlencode
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
@@ -13,7 +16,12 @@ from crdkit.apiserver.managedfields import entries
 from crdkit.apiserver.managedfields.entries import ManagedFields, ManagerId, VersionedSet
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
+from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.checkers.comparison import is_empty_or_zero
+from crdkit.checkers.remote.client import ApiError, Client
+
+ATTEMPTS: Final = 5
+"""How often an object is read and written if the write keeps conflicting with other clients. It bounds the work."""
 
 
 def version_name(api_version: str) -> str:
@@ -45,6 +53,46 @@ def replace_entries(obj: JsonObject, converted: Mapping[ManagerId, FieldSet]) ->
             owned = VersionedSet(sets.union(other.fields, owned.fields), owned.api_version, max(other.time, owned.time))
         result[key] = owned
     return entries.encode(result, DEFAULT)
+
+
+def patch_as_manager(
+    client: Client, url: str, metadata: JsonObject, field: Path, before: list[JsonObject]
+) -> JsonObject:
+    """Patch an object's metadata, so that a changed ``field`` keeps the managers that it has in the entries ``before``.
+
+    A patch takes the field from all other managers. It therefore has the name of one of them, which is usually enough.
+    Otherwise a second patch gives the field back. Returns the object, and raises `ApiError`.
+    """
+    managers = _managers_of(field, entries.read(before))
+    query = urlencode({"fieldManager": next((manager.name for manager in managers), "")})
+    obj = client.call("PATCH", f"{url}?{query}", {"metadata": metadata}, content_type=MERGE_PATCH)
+    for attempts in reversed(range(ATTEMPTS)):
+        current = read_entries(obj)
+        if not current or _managers_of(field, current).keys() == managers.keys():
+            break
+        restored = entries.encode(_with_managers(current, field, managers), DEFAULT)
+        metadata = {"resourceVersion": obj["metadata"]["resourceVersion"], "managedFields": restored or [{}]}
+        try:
+            return client.call("PATCH", url, {"metadata": metadata}, content_type=MERGE_PATCH)
+        except ApiError as error:
+            if error.code != HTTPStatus.CONFLICT or not attempts:
+                raise
+            obj = client.call("GET", url)
+    return obj
+
+
+def _managers_of(field: Path, managed: ManagedFields) -> ManagedFields:
+    return {manager: entry for manager, entry in managed.items() if sets.has(entry.fields, field)}
+
+
+def _with_managers(managed: ManagedFields, field: Path, managers: ManagedFields) -> ManagedFields:
+    """Return managedFields in which only the ``managers`` own a field."""
+    only = sets.from_paths(field)
+    result = {manager: entry.with_fields(sets.difference(entry.fields, only)) for manager, entry in managed.items()}
+    for manager, earlier in managers.items():
+        entry = result.get(manager, earlier.with_fields(sets.EMPTY))
+        result[manager] = entry.with_fields(sets.union(entry.fields, only))
+    return {manager: entry for manager, entry in result.items() if entry.fields}
 
 
 def present_fields(fields: FieldSet, value: Json) -> FieldSet:

@@ -13,6 +13,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
 from crdkit.apiserver.managedfields.typed.list_items import item_element, item_keys
@@ -69,7 +70,9 @@ def list_fields(obj: JsonObject, type_: Type, schema: Structural) -> list[Field]
     The key fields of list items are not listed separately. Raises `InvalidListItem`.
     """
     content = {name: value for name, value in obj.items() if name not in ("apiVersion", "kind")}
-    content["metadata"] = {name: value for name, value in obj["metadata"].items() if name in CONVERTIBLE_METADATA}
+    content["metadata"] = {
+        name: value for name, value in mapping_at(obj, "metadata").items() if name in CONVERTIBLE_METADATA
+    }
     root = Field((), ROOT, content, schema, dict)
     return [field for field in _descendants(root, type_) if field.path != ("f:metadata",)]
 

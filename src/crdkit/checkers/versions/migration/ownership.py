@@ -37,6 +37,8 @@ class Ownership:
     """Messages about dry runs that failed. They may succeed for an object with other values."""
     losses: Sequence[str] = ()
     """Messages about old fields that have no counterpart, and about fields of different managers that would merge."""
+    sources: SourcesByPath | None = None
+    """The sources of each field, if dry runs have found them."""
 
 
 def resolve_ownership(observed: Observations, old: OldFields) -> Ownership:
@@ -56,7 +58,7 @@ def resolve_ownership(observed: Observations, old: OldFields) -> Ownership:
         for source in _without_counterpart(sources, unowned, observed, old)
         for manager in old.managers[source]
     ]
-    return Ownership(fields, undetermined, [*missing, *_describe_combined_fields(sources, observed, old)])
+    return Ownership(fields, undetermined, [*missing, *_describe_combined_fields(sources, observed, old)], sources)
 
 
 def _owned_fields(manager: ManagerId, sources: SourcesByPath, observed: Observations, old: OldFields) -> FieldSet:

@@ -8,18 +8,20 @@ For example, applying another ``spec.replicas`` in v2 gives a conflict with the 
 shows that ``spec.replicas`` is converted to ``spec.size``.
 """
 
+from collections.abc import Sequence
 from http import HTTPStatus
 from itertools import islice
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import value_at
-from crdkit.apiserver.managedfields.entries import APPLY, ManagedFields
+from crdkit.apiserver.managedfields.entries import APPLY, ManagedFields, ManagerId
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import Path
-from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.samples.scalars import other_values
 from crdkit.checkers.versions.migration.managed_fields import read_entries
@@ -70,6 +72,37 @@ def apply_configuration(obj: JsonObject, content: JsonObject) -> JsonObject:
     identity = {"name": obj["metadata"]["name"], "uid": obj["metadata"]["uid"]}
     metadata = content.get("metadata", {}) | identity
     return content | {"apiVersion": obj["apiVersion"], "kind": obj["kind"], "metadata": metadata}
+
+
+def _marker(api_version: str, fields: Sequence[Path]) -> JsonObject:
+    """Return an entry that owns some fields, and another that no write changes, so that only a failure drops it."""
+    return {
+        "manager": FIELD_MANAGER,
+        "operation": APPLY,
+        "apiVersion": api_version,
+        "fieldsType": "FieldsV1",
+        "fieldsV1": sets.from_paths(*sorted([("f:metadata", "f:generateName"), *fields])),
+    }
+
+
+def affected_fields(
+    client: Client, url: str, changed: JsonObject, path: FieldPath, api_version: str, watched: Sequence[Path]
+) -> set[Path] | None:
+    """Return those ``watched`` fields of another ``api_version`` that change with the field at ``path``.
+
+    ``changed`` is the object at ``url`` with another value in that field. It is sent in a dry run, with an entry that
+    owns the watched fields, and so loses those that change. The result is None if the response does not show them.
+    """
+    section = str(path[0])
+    patch = {section: changed[section], "metadata": {"managedFields": [_marker(api_version, watched)]}}
+    try:
+        response = client.call(
+            "PATCH", f"{url}?dryRun=All&fieldManager={FIELD_MANAGER}", patch, content_type=MERGE_PATCH
+        )
+    except ApiError:
+        return None
+    marker = read_entries(response).get(ManagerId(FIELD_MANAGER, APPLY, "", ""))
+    return None if marker is None else {field for field in watched if not sets.has(marker.fields, field)}
 
 
 class Prober:
@@ -162,14 +195,7 @@ class Prober:
         """Send a JSON Patch as a dry run, and return the old fields that are lost, or None if a conversion fails."""
         # If a conversion fails, the write succeeds without managedFields, or from Kubernetes 1.37 on with the stored
         # ones. A removal can have the same result, so the patch adds a marker entry, which only a failure drops.
-        marker = {
-            "manager": FIELD_MANAGER,
-            "operation": APPLY,
-            "apiVersion": self._obj["apiVersion"],
-            "fieldsType": "FieldsV1",
-            "fieldsV1": {"f:metadata": {"f:generateName": {}}},
-        }
-        add_marker = {"op": "add", "path": "/metadata/managedFields/-", "value": marker}
+        add_marker = {"op": "add", "path": "/metadata/managedFields/-", "value": _marker(self._obj["apiVersion"], ())}
         patch = [*operations, add_marker]
         response = self._send(self._path, patch, JSON_PATCH)
         lost = self._lost_fields(response)
