@@ -113,6 +113,10 @@ differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-a
 dry-run: $(STAMP) tools ## Compare validate with kubectl and Helm on a real kube-apiserver of KUBE; pass paths and options as DRY_RUN="charts/app --spellings 5000"
 	KUBE_RELEASE=$(KUBE) $(BIN)/python -m scripts.dry_run $(DRY_RUN)
 
+.PHONY: version-life
+version-life: $(STAMP) tools ## Take CRDs through the releases that replace a version, on a real control plane; pass options as LIFE="--histories 100 --release 1.33.4"
+	$(BIN)/python -m scripts.version_life $(LIFE)
+
 .PHONY: conformance
 conformance: $(STAMP) tools ## Run Kubernetes' conformance specs of KUBE against crdkit; pass options as CONFORMANCE="--focus Watchers"
 	$(BIN)/python -m scripts.conformance $(KUBE) $(CONFORMANCE)

@@ -54,9 +54,9 @@ GROUPS: Final = (
     Group(
         "control-plane",
         "apiserver/storage/etcd/ checkers/diff/ checkers/dry_run/ checkers/manifests/ checkers/remote/ "
-        "checkers/validate/ checkers/versions/ simulation/controllers/",
-        "scripts/control_plane/ scripts/differential/ scripts/dry_run/ tests/differential/conftest.py "
-        "tests/support/differential.py",
+        "checkers/dependents/ checkers/validate/ checkers/versions/ simulation/controllers/",
+        "scripts/control_plane/ scripts/differential/ scripts/dry_run/ scripts/version_life/ "
+        "tests/differential/conftest.py tests/support/differential.py",
         needs="CONTROL_PLANE",
     ),
     Group(

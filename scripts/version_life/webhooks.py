@@ -21,7 +21,10 @@ def _respond(histories: dict[str, History], request: Json) -> Json:
         obj["apiVersion"] = request["desiredAPIVersion"]
         obj.setdefault("metadata", {})
         if obj.get("spec"):
-            obj["spec"] = histories[group].convert(obj["spec"], version)
+            try:
+                obj["spec"] = histories[group].convert(obj["spec"], version)
+            except ValueError as error:  # A dry run has a string that is no duration.
+                return {"result": {"status": "Failure", "message": str(error)}}
     return {"result": {"status": "Success"}, "convertedObjects": request["objects"]}
 
 
