@@ -31,9 +31,9 @@ from crdkit.checkers.manifests.parse.identity import (
     served_versions,
 )
 from crdkit.checkers.manifests.parse.origin import Overlay, Tool
+from crdkit.checkers.manifests.render.helm.records import is_record
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.checkers.responses.results import parse_finding
-from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.live.state import ClusterState
 
@@ -175,7 +175,7 @@ class Plan:
         self.exported = {step.key: step.document.value for step in old if step.document.is_exported}
         """The objects of ``against`` that come from a cluster."""
         # Helm's records are never stored, so that no policy of the input can print them.
-        records = {step.subject for step in old if releases.is_record(step.document.value)}
+        records = {step.subject for step in old if is_record(step.document.value)}
         self.steps = in_order(_params_first([step for step in steps if step.subject not in records]))
 
     def finished(self, findings: Sequence[Finding], *, has_server: bool = False) -> list[Finding]:

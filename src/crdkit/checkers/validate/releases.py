@@ -6,14 +6,11 @@ client-side upgrade computes its patches from the recorded manifests. An object 
 release's ownership metadata, if it exists. See https://helm.sh/docs/topics/advanced/#storage-backends.
 """
 
-import base64
 import re
-import zlib
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
@@ -21,11 +18,12 @@ from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.elements import InvalidElement
 from crdkit.checkers.dry_run.result import ValidationError, error_at
-from crdkit.checkers.manifests.parse import documents, hooks
+from crdkit.checkers.manifests.parse import hooks
 from crdkit.checkers.manifests.parse.documents import Document
 from crdkit.checkers.manifests.parse.identity import DEFAULT_NAMESPACE, object_key
 from crdkit.checkers.manifests.render.helm.flags import boolean_in, namespace_in
 from crdkit.checkers.manifests.render.helm.ownership import MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
+from crdkit.checkers.manifests.render.helm.records import current_records, decode, manifests_of, number_of
 
 FIELD_MANAGER: Final = "helm"
 DEFAULT_NAME: Final = "release-name"
@@ -98,11 +96,6 @@ def is_member(document: Document) -> bool:
     return not (hooks.events(document) or document.is_in_crds_directory)
 
 
-def is_record(obj: JsonObject) -> bool:
-    """Return whether an object is a Secret in which Helm records a revision, with all its values and manifests."""
-    return obj.get("type") == "helm.sh/release.v1"
-
-
 def key_of(live: JsonObject) -> ReleaseKey | None:
     """Return the release that the annotations of an object name, or None if they name none."""
     annotations = mapping_at(live, "metadata", "annotations")
@@ -145,8 +138,7 @@ def find(
     key = max(counts, key=counts.__getitem__, default=new_key)
     takes_ownership = bool(boolean_in(helm_option, "--take-ownership"))
     if revision := current_revision(key, exported):
-        parsed = documents.parse(string_at(revision, "manifest").encode(), "")
-        manifests = [document.value for document in documents.objects(parsed)]
+        manifests = manifests_of(revision)
         is_full = isinstance(number := revision.get("version"), int) and number >= _MAX_HISTORY
         return Release(key, manifests, revision.get("apply_method") != "ssa", takes_ownership, has_full_history=is_full)
     entries = [entry for obj in live if key_of(obj) == key for entry in _entries_of_helm(obj)]
@@ -156,42 +148,22 @@ def find(
 
 def current_revision(key: ReleaseKey, exported: Iterable[JsonObject]) -> JsonObject | None:
     """Return the record of a release's deployed revision, or else of its last failed one. None if it is unreadable."""
-    secrets = {}
-    for obj in exported:
-        labels = mapping_at(obj, "metadata", "labels")
-        is_usable = is_record(obj) and labels.get("status") in ("deployed", "failed")
-        if is_usable and (string_at(obj, "metadata", "namespace"), labels.get("name")) == key:
-            secrets[labels["status"] == "deployed", _number_of(obj)] = obj
-    return _decode(secrets[max(secrets)]) if secrets else None
+    secret = current_records(exported).get(key)
+    return decode(secret) if secret else None
 
 
 def pending_revision(records: Iterable[JsonObject]) -> JsonObject | None:
     """Return the last revision among the records of one release if it is pending, so that Helm rejects an upgrade."""
-    ordered = sorted(records, key=_number_of)
+    ordered = sorted(records, key=number_of)
     *earlier, last = (string_at(secret, "metadata", "labels", "status") for secret in ordered)
     if last == "uninstalling" and "deployed" in earlier:  # Helm upgrades from that earlier revision.
         return None
-    return _decode(ordered[-1]) if last in PENDING else None
-
-
-def _number_of(secret: JsonObject) -> str:
-    """Return a text by which the records of a release sort in the order of their revisions."""
-    return string_at(secret, "metadata", "labels", "version").zfill(20)
+    return decode(ordered[-1]) if last in PENDING else None
 
 
 def chart_of(revision: JsonObject | None) -> str:
     """Return the name of the chart in the record of a revision, or "" if there is none."""
     return string_at(revision, "chart", "metadata", "name")
-
-
-def _decode(secret: JsonObject) -> JsonObject | None:
-    """Return the revision that Helm has recorded in a Secret, or None if that is malformed."""
-    try:
-        compressed = base64.b64decode(base64.b64decode(string_at(secret, "data", "release")))
-        decompressor = zlib.decompressobj(16 + zlib.MAX_WBITS)  # The 16 selects the gzip format.
-        return mapping_at(json.decode(decompressor.decompress(compressed, documents.MAX_BYTES)))
-    except ValueError, zlib.error:
-        return None
 
 
 def _entries_of_helm(live: JsonObject) -> list[JsonObject]:

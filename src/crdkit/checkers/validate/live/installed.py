@@ -14,6 +14,7 @@ from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.options import InstalledRelease
 from crdkit.checkers.manifests.parse.documents import NoInput
+from crdkit.checkers.manifests.render.helm.records import is_record
 from crdkit.checkers.validate import releases
 from crdkit.checkers.validate.live.connection import LiveCluster
 
@@ -76,7 +77,7 @@ class InstalledReleases:
             return []
         path = f"/api/v1/namespaces/{self._namespace}/secrets"
         try:
-            return list(filter(releases.is_record, self._cluster.client.list(path, labelSelector=_RECORDS)))
+            return list(filter(is_record, self._cluster.client.list(path, labelSelector=_RECORDS)))
         except ApiError as error:
             if error.code != HTTPStatus.FORBIDDEN:
                 raise

@@ -14,6 +14,7 @@ from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.manifests.parse.documents import Input
 from crdkit.checkers.manifests.parse.identity import GroupKind, ObjectKey, group_kind, object_key
 from crdkit.checkers.manifests.parse.origin import Tool
+from crdkit.checkers.manifests.render.helm.records import is_record
 from crdkit.checkers.validate import releases, workloads
 from crdkit.checkers.validate.live import hiding, webhooks
 from crdkit.checkers.validate.live.connection import LiveCluster
@@ -55,7 +56,7 @@ def read(cluster: LiveCluster, inputs: Sequence[Input], state: ClusterState) -> 
         keys = {*map(releases.key_of, found), *map(releases.installed_key, manifests)}
         for key in sorted(filter(None, keys)):
             found += reader.revisions(key)
-        state.records.extend(filter(releases.is_record, found))
+        state.records.extend(filter(is_record, found))
     by_name = {_file_name(cluster.source, obj): obj for obj in found}
     return [item for name, obj in by_name.items() for item in documents.parse(json.encode(obj), name)]
 
@@ -98,7 +99,7 @@ class _Reader:
             except _Forbidden:
                 self._note(key, "the object")
                 continue
-            if live and releases.is_record(live):  # It is never stored, so the manifest is checked as a create.
+            if live and is_record(live):  # It is never stored, so the manifest is checked as a create.
                 self._note(key, "Helm's record of a release")
             if live:
                 yield hiding.without_values(live, same) if key.group_kind == _SECRET else live
@@ -230,7 +231,7 @@ class _Reader:
             found = self._list(_SECRET, key.namespace, labelSelector=selector)
         except _Forbidden:  # Each object of the release then counts as checked only in part.
             return []
-        return list(filter(releases.is_record, found))
+        return list(filter(is_record, found))
 
     def _note(self, affected: ObjectKey | str, what: str) -> None:
         self._state.unreadable.setdefault(affected, []).append(what)
