@@ -299,6 +299,8 @@ def is_zero(value: Json) -> bool:
     """Return whether a value is false, or the zero of a number, a quantity, a duration or a timestamp in Go."""
     if not isinstance(value, str):
         return bool(value == 0)
+    if not value.startswith(("0", "+", "-", ".")):  # Parsing takes far longer.
+        return False
     return value == "0" or _parse_alike(duration.parse, value, "0s") or _parse_alike(_instant, value, _ZERO_TIME)
 
 

@@ -31,7 +31,7 @@ from crdkit.checkers.versions.migration.crds import uses_webhook
 from crdkit.checkers.versions.migration.lost_values import with_defaults
 from crdkit.checkers.versions.migration.managed_fields import (
     ATTEMPTS,
-    is_empty_at,
+    empty_fields,
     present_fields,
     read_entries,
     replace_entries,
@@ -245,7 +245,7 @@ class EntryConverter:
                 # served.
                 continue
             owned = sets.union_all([entry.fields for entry in entries if entry.api_version == api_version])
-            empty += [SourceField(api_version, field) for field in sets.paths(owned) if is_empty_at(old, field)]
+            empty += [SourceField(api_version, field) for field in empty_fields(owned, old)]
         return empty
 
     def fields(self, obj: JsonObject) -> list[Field]:
@@ -260,7 +260,7 @@ class EntryConverter:
         alike.
         """
         fields = [
-            [str(field.location), *field.path, field.value if field.schema.enum else bool(field.value)]
+            [*field.location, *field.path, field.value if field.schema.enum else bool(field.value)]
             for field in self.fields(obj)
         ]
         entries = [

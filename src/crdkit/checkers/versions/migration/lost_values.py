@@ -14,7 +14,7 @@ from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, is_empty
+from crdkit.apimachinery.meta.values import deep_copy, is_empty, same_fingerprint
 from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero, is_map, show
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.migration.carried_fields import declared_values
@@ -88,6 +88,8 @@ def find_differences(dry_run: DryRun) -> Iterator[Difference]:
     difference to it if the default is 1. Here that loss matters, since the server no longer applies the defaults of the
     old version after the migration.
     """
+    if same_fingerprint(dry_run.before, dry_run.after):
+        return
     for difference in compare_resources(with_defaults(dry_run.before, dry_run.schema), dry_run.after, dry_run.schema):
         if difference.outcome is not Outcome.EQUIVALENT:
             yield difference

@@ -4,7 +4,7 @@ Each entry names the version in which its fields were written. Once that version
 apply fails for the object (https://github.com/kubernetes/kubernetes/issues/111937).
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from http import HTTPStatus
 from typing import Final
 from urllib.parse import urlencode
@@ -111,12 +111,15 @@ def present_fields(fields: FieldSet, value: Json) -> FieldSet:
     return kept
 
 
-def is_empty_at(obj: JsonObject, path: Path) -> bool:
-    """Return whether the field at a managedFields path is absent, empty or zero."""
-    value: Json = obj
-    for key in path:
-        value = _select(value, key)
-    return is_empty_or_zero(value)
+def empty_fields(fields: FieldSet, value: Json, prefix: Path = ()) -> Iterator[Path]:
+    """Yield the fields of a FieldsV1 set that are absent, empty or zero in ``value``."""
+    for key, children in fields.items():
+        if key != sets.SELF:
+            child = _select(value, key)
+            if sets.is_member(children) and is_empty_or_zero(child):
+                yield *prefix, key
+            if children:
+                yield from empty_fields(children, child, (*prefix, key))
 
 
 def _select(value: Json, key: str) -> Json:
