@@ -85,6 +85,22 @@ def test_a_forgotten_zero_stops_the_migration_and_an_omitted_one_does_not(apps, 
     assert apps.migrate().exit_code == 0
 
 
+def test_a_derived_value_and_reformatted_yaml_are_no_loss_unlike_an_invented_value(apps):
+    def convert(obj, api_version):
+        spec = {name: value for name, value in obj.get("spec", {}).items() if name == "image"}
+        if spec and api_version.endswith("v1"):
+            spec = {"image": spec["image"].replace(": ", ":  "), "timeout": f"{spec['image'][-1]}s", "size": 1}
+        return obj | {"apiVersion": api_version, "spec": spec}
+
+    apps.function = convert
+    apps.apply("deployer", "v1", spec={"image": "tag: 1"})
+    switch(apps)
+    apps.assert_blocked("default/a: spec.size would be added: no value comes back as 1")
+    report = apps.migrate("--dry-run").stderr
+    assert "warning: default/a: spec.timeout would be added" in report
+    assert "warning: default/a: spec.image would be changed" in report
+
+
 def test_an_empty_member_of_a_union_must_stay(apps):
     union = {"spec": struct(selfSigned=struct(crl=STRING), vault=struct(path=STRING))}
     apps.schemas = {"v1": union, "v2": union}
@@ -92,6 +108,21 @@ def test_an_empty_member_of_a_union_must_stay(apps):
     apps.apply("deployer", "v1", spec={"selfSigned": {}})
     switch(apps)
     apps.assert_blocked("default/a: spec.selfSigned may change its meaning")
+
+
+def test_an_omitted_zero_is_not_taken_for_another_field_that_the_webhook_adds(apps):
+    schema = {"spec": struct(password=STRING, holdTime=STRING)}
+    apps.schemas = {"v1": schema, "v2": schema}
+
+    def convert(obj, api_version):
+        spec = {name: value for name, value in obj.get("spec", {}).items() if value}
+        return obj | {"apiVersion": api_version, "spec": {"holdTime": "0s"} | spec}
+
+    apps.function = convert
+    apps.release("v1", v1=True, v2=True)
+    apps.apply("deployer", "v1", spec={"password": ""})
+    switch(apps)
+    assert apps.migrate().exit_code == 0
 
 
 def test_an_object_takes_three_requests_even_with_zeros_and_new_defaults(apps, monkeypatch):

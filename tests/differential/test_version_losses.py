@@ -75,6 +75,8 @@ LOSSES = {
     "boolean-inverted": Case(BOOLEAN, before=True, converted=False),
     "case-changed": Case(STRING, "Web", "web"),
     "duration-truncated": Case(STRING, "90s", "1m0s"),
+    "yaml-value-changed": Case(STRING, "a: {b: 1}", "a:\n  b: 2\n"),
+    "yaml-document-dropped": Case(STRING, "a: 1\n---\nb: 2\n", "a: 1\n"),
     "unit-changed": Case(STRING, "1Gi", "1G"),
     "time-zone-dropped": Case(STRING, "2025-01-01T01:00:00+01:00", "2025-01-01T01:00:00Z"),
     "item-dropped": Case(STRINGS, ["a", "b"], ["a"]),

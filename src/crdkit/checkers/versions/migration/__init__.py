@@ -3,8 +3,9 @@
 The migration uses the Kubernetes API alone, so it needs no access to etcd or to the conversion webhook, and it changes
 neither the CRD's ``spec`` nor its webhook. The command runs these stages:
 
-1. `qualify` checks the objects with dry runs. `lost_values` compares each with its response, and `carried_fields` asks
-   the webhook about the fields that have zeros. `watch_cache` then makes the server forget its earlier conversions.
+1. `qualify` checks the objects with dry runs. `lost_values` compares each with its response. `carried_fields` asks the
+   webhook about the fields that have zeros, and `added_values` about those that gain a value. `watch_cache` then makes
+   the server forget its earlier conversions.
 2. `save` writes the objects to a file.
 3. `write` patches each object, which stores it again. The patch has the managedFields from `entry_conversion`, and the
    annotation from `last_applied`.

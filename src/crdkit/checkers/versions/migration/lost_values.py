@@ -11,11 +11,21 @@ from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.defaulting import Defaulter
 from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.gocompat.yaml import YamlError
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, is_empty, same_fingerprint
-from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero, is_map, show
+from crdkit.checkers.comparison import (
+    Difference,
+    Outcome,
+    compare_resources,
+    is_empty_or_zero,
+    is_map,
+    means_the_same,
+    show,
+)
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.migration.carried_fields import declared_values
 
@@ -121,6 +131,19 @@ def is_usual_in_go(difference: Difference) -> bool:
     if has_object and not is_map(difference.schema):
         return False
     return is_empty(difference.before) or is_empty(difference.after) or difference.is_reordering
+
+
+def is_reformatted(difference: Difference) -> bool:
+    """Return whether a string comes back as the same YAML or JSON object, as when the new version has it as fields."""
+    if not (isinstance(difference.before, str) and isinstance(difference.after, str)):
+        return False
+    if "\n---" in difference.before:  # Only the first document is compared.
+        return False
+    try:
+        before, after = (yaml.read(text.encode()).value for text in (difference.before, difference.after))
+    except YamlError:
+        return False
+    return isinstance(before, dict) and means_the_same(before, after)
 
 
 def is_omitted_struct(difference: Difference, root: Structural) -> bool:

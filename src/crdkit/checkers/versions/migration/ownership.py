@@ -121,6 +121,7 @@ def _may_have_moved(empty: SourceField, target: Field, old: OldFields) -> bool:
     become an unowned ``suspend: false``, its manager would lose the field. The rules for suspecting that are:
 
     - Both fields are in the same top-level section, since a webhook rarely moves a field from ``spec`` to ``status``.
+    - The old version does not have the target too.
     - The target does not have its default, which the server would have added anyway, and is not in the metadata.
     - Any other value that is not zero or empty may have come from the old field.
     - A zero must have the old field's scalar type, since Go webhooks add zeros of all types. An old Boolean may have
@@ -129,6 +130,8 @@ def _may_have_moved(empty: SourceField, target: Field, old: OldFields) -> bool:
     if empty.path[0] != target.path[0] or target.value == target.schema.default:
         return False
     if target.path[0] == "f:metadata":  # Webhooks and admission add labels and annotations.
+        return False
+    if declared_type(old.types[empty.api_version], target.path):
         return False
     if not is_empty_or_zero(target.value):
         return True

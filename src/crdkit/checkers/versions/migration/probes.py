@@ -85,6 +85,14 @@ def _marker(api_version: str, fields: Sequence[Path]) -> JsonObject:
     }
 
 
+def try_patch(client: Client, url: str, patch: JsonObject) -> JsonObject | None:
+    """Return the response to a merge patch in a dry run, or None if that has failed and so shows nothing."""
+    try:
+        return client.call("PATCH", f"{url}?dryRun=All&fieldManager={FIELD_MANAGER}", patch, content_type=MERGE_PATCH)
+    except ApiError:
+        return None
+
+
 def affected_fields(
     client: Client, url: str, changed: JsonObject, path: FieldPath, api_version: str, watched: Sequence[Path]
 ) -> set[Path] | None:
@@ -95,13 +103,8 @@ def affected_fields(
     """
     section = str(path[0])
     patch = {section: changed[section], "metadata": {"managedFields": [_marker(api_version, watched)]}}
-    try:
-        response = client.call(
-            "PATCH", f"{url}?dryRun=All&fieldManager={FIELD_MANAGER}", patch, content_type=MERGE_PATCH
-        )
-    except ApiError:
-        return None
-    marker = read_entries(response).get(ManagerId(FIELD_MANAGER, APPLY, "", ""))
+    response = try_patch(client, url, patch)
+    marker = read_entries(response).get(ManagerId(FIELD_MANAGER, APPLY, "", "")) if response else None
     return None if marker is None else {field for field in watched if not sets.has(marker.fields, field)}
 
 

@@ -11,16 +11,17 @@ from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
-from crdkit.checkers.comparison import Difference, Outcome, compare_resources, means_the_same, show
+from crdkit.checkers.comparison import Difference, Outcome
 from crdkit.checkers.remote.client import ApiError
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.migration import crds, lost_values
+from crdkit.checkers.versions.migration.added_values import AddedValues
 from crdkit.checkers.versions.migration.carried_fields import FieldQuestion, fields_with_values, has_value_in
 from crdkit.checkers.versions.migration.crds import ObjectReference
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter
 from crdkit.checkers.versions.migration.lost_values import Doubt, DryRun, Problem, with_defaults
 from crdkit.checkers.versions.migration.objects import CustomResources, Listed, explain
-from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, REJECTED_CONTENT, affected_fields
+from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, REJECTED_CONTENT
 from crdkit.checkers.versions.migration.watch_cache import restart_watch_cache
 
 _EXAMPLES: Final = 3
@@ -78,8 +79,7 @@ class Qualifier:
         self._resources = resources
         self._converter = converter
         self._uses_webhook = crds.uses_webhook(resources.crd)
-        self._moved_defaults: dict[tuple[str, FieldPath, str], bool] = {}
-        """Whether a value that appears in a field of an old version is the default of another field."""
+        self._added = AddedValues(resources, converter)
 
     def qualify(
         self, references: Sequence[ObjectReference], advance: Callable[[], None], *, dry_run: bool, force: bool
@@ -200,7 +200,8 @@ class Qualifier:
                 # Without a webhook, only pruning omits a value.
                 or (lost_values.is_usual_in_go(difference) and (self._uses_webhook or difference.after is not ABSENT))
                 or _is_rewritten_annotation(difference, new, written)
-                or self._is_new_default(reference, version, dry_run, difference, new)
+                or lost_values.is_reformatted(difference)
+                or self._added.is_explained(self._resources.path(reference, version), dry_run, difference, new)
             )
             severity = Severity.WARNING if is_expected else Severity.ERROR
             observation.problems.append(lost_values.describe(difference, severity))
@@ -209,34 +210,6 @@ class Qualifier:
             zeros += lost_values.find_doubts(dry_run, schema, with_defaults(new, schema))
             observation.doubts += [(doubt, _Example(reference, version, dry_run.before, path)) for doubt, path in zeros]
             observation.carried[version] = fields_with_values(dry_run.after, dry_run.schema)
-
-    def _is_new_default(
-        self, reference: ObjectReference, version: str, dry_run: DryRun, difference: Difference, new: JsonObject
-    ) -> bool:
-        """Return whether an absent field gets its value from a default of the new version.
-
-        If the default is at another path, one dry run for each field shows whether the field is converted to that path.
-        """
-        resources = self._resources
-        if difference.before is not ABSENT:
-            return False
-        schema = resources.schemas[resources.version]
-        defaults = list(compare_resources(new, with_defaults(new, schema), schema))
-        same_path = (default.after for default in defaults if default.path == difference.path)
-        if any(means_the_same(value, difference.after, difference.schema) for value in same_path):
-            return True
-        if not (defaults and self._uses_webhook):
-            return False
-        key = version, difference.field, show(difference.after)
-        if key not in self._moved_defaults:
-            changed = paths.replace(dry_run.before, difference.path, difference.after)
-            defaulted = self._converter.defaulted_fields(new)
-            url = resources.path(reference, version)
-            affected = affected_fields(resources.client, url, changed, difference.path, new["apiVersion"], defaulted)
-            if affected is None:
-                return False
-            self._moved_defaults[key] = bool(affected)
-        return self._moved_defaults[key]
 
     def _check_managers(self, reference: ObjectReference, listed: Listed) -> Sequence[str]:
         """Return the reasons why the field managers of an object could lose fields in the migration."""
