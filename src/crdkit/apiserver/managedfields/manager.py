@@ -59,8 +59,17 @@ class FieldManager:
         self._needs_type_check = empty is None or has_optional_keys(self._type)
         self._empty = self._typed({"metadata": {}, **(empty or {}), "apiVersion": api_version, "kind": kind})
 
+    @property
+    def empty(self) -> JsonObject:
+        """The blank object from which a create starts. It must not be modified."""
+        blank: JsonObject = self._empty.value
+        return blank
+
     def create(self, obj: JsonObject, manager: str, now: str) -> None:
-        """Set the managedFields of an object being created, so that ``manager`` owns its fields, including defaults."""
+        """Set the managedFields of an object being created, so that ``manager`` owns its fields, including defaults.
+
+        If the client has sent entries, call `update` with the `empty` object instead.
+        """
         obj["metadata"].pop("managedFields", None)
         if self._needs_type_check and find_errors(self._type, obj | {"metadata": None}, duplicates=True):
             return

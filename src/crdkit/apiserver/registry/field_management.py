@@ -35,10 +35,11 @@ async def update_managed_fields(
     view = new if endpoint.has_own_kind else endpoint.codec.to_tracked(new, sent)
     # ``managedFields: []`` requests a reset, but converting the object may have dropped the empty list.
     copy_field(view["metadata"], new["metadata"], "managedFields")
-    if old is None:
+    if old is None and not view["metadata"].get("managedFields"):
         field_manager.create(view, manager, time.now())
     else:
-        await field_manager.update(endpoint.view_for_update(old), view, manager, time.now())
+        live = field_manager.empty if old is None else endpoint.view_for_update(old)
+        await field_manager.update(live, view, manager, time.now())
     set_managed_fields(new, view["metadata"].get("managedFields"))
 
 
