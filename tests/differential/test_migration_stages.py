@@ -101,11 +101,13 @@ def test_a_derived_value_and_reformatted_yaml_are_no_loss_unlike_an_invented_val
     assert "warning: default/a: spec.image would be changed" in report
 
 
-def test_an_empty_member_of_a_union_must_stay(apps):
-    union = {"spec": struct(selfSigned=struct(crl=STRING), vault=struct(path=STRING))}
+@pytest.mark.parametrize("selector", [{}, {"type": "SelfSigned"}])
+def test_an_empty_member_of_a_union_must_stay(apps, selector):
+    members = {"selfSigned": struct(crl=STRING), "vault": struct(path=STRING)}
+    union = {"spec": struct(**members, **dict.fromkeys(selector, STRING))}
     apps.schemas = {"v1": union, "v2": union}
     apps.release("v1", v1=True, v2=True)
-    apps.apply("deployer", "v1", spec={"selfSigned": {}})
+    apps.apply("deployer", "v1", spec={"selfSigned": {}, **selector})
     switch(apps)
     apps.assert_blocked("default/a: spec.selfSigned may change its meaning")
 
@@ -139,8 +141,11 @@ def test_an_object_takes_three_requests_even_with_zeros_and_new_defaults(apps, m
 
 @needs_kubectl
 def test_the_printed_command_restores_what_force_has_lost(apps):
-    spec = {"size": 3, "image": "web"}
-    apps.apply("deployer", "v1", spec=spec)
+    apps.schemas = {name: schema | {"status": struct(phase=STRING)} for name, schema in apps.schemas.items()}
+    apps.release("v1", v1=True, v2=True)
+    kubectl(apps, "apply", "-f", "-", manifest=apps.body("v1", "a", spec={"image": "web"}))
+    apps.apply("deployer", "v1", spec={"size": 3, "image": "web"})
+    apps.update("operator", "v1", status={"phase": "Up"})
     apps.function = converting("replicas")
     switch(apps)
     output = apps.migrate("--force").stdout
@@ -148,8 +153,13 @@ def test_the_printed_command_restores_what_force_has_lost(apps):
     (file,) = apps.saved.iterdir()
     assert [stat.S_IMODE(path.stat().st_mode) for path in (apps.saved, file)] == [0o700, 0o600]
     apps.function = converting()
-    kubectl(apps, *shlex.split(output.partition("run kubectl ")[2].partition(", and again")[0]))
-    assert apps.client.call("GET", apps.path("v1"))["spec"] == spec
+    command = shlex.split(output.partition("then twice: kubectl ")[2].splitlines()[0])
+    for options in (["--subresource=status"], [], []):
+        kubectl(apps, *command, *options)
+    apps.assert_migrates()
+    assert (apps.get()["spec"], apps.get()["status"]) == ({"replicas": 3, "image": "web"}, {"phase": "Up"})
+    assert apps.owners()["deployer"]["f:spec"] == {"f:replicas": {}, "f:image": {}}
+    assert LAST_APPLIED not in apps.get()["metadata"].get("annotations", {})
 
 
 def test_a_second_run_keeps_the_first_file(apps):
@@ -251,6 +261,50 @@ def test_a_child_is_not_written_before_its_own_crd_is_qualified(apps, server, tm
         assert apps.migrate(children.name).exit_code == 0
 
 
+def test_a_child_is_written_in_its_storage_version(apps, server, tmp_path):
+    uid = apps.apply("deployer", "v1", spec={"size": 3})["metadata"]["uid"]
+    switch(apps)
+    references = [{"apiVersion": "example.com/v1", "kind": apps.singular.title(), "name": "a", "uid": uid}]
+    with installed_apps(server.url, tmp_path, apps.schemas, converting("replicas")) as children:
+        children.apply("operator", "v1", spec={"size": 3}, metadata={"ownerReferences": references})
+        apps.assert_migrates()
+        assert children.client.call("GET", children.path("v1"))["spec"] == {"size": 3}
+
+
+def test_a_child_whose_owner_is_gone_is_handed_to_the_garbage_collector_only_when_forced(apps):
+    path, before = create_child(apps, "Update")
+    apps.client.call("DELETE", apps.path("v1"))
+    switch(apps)
+    for result in (apps.migrate("--dry-run"), apps.migrate()):
+        assert result.exit_code == 1
+        assert "its owner is gone, so the garbage collector would delete it" in result.stderr
+    assert apps.client.call("GET", path) == before
+    assert "repaired 1 ownerReference" in apps.migrate("--force").stdout
+
+
+def test_a_new_default_of_a_renamed_field_that_cannot_be_added_is_no_loss(apps):
+    rule = {"x-kubernetes-validations": [{"rule": "has(self.size) == has(oldSelf.size)"}]}
+    apps.schemas = {"v1": {"spec": OLD | rule}, "v2": {"spec": struct(image=STRING, replicas=INTEGER | {"default": 1})}}
+    apps.apply("deployer", "v1", spec={"image": "web"})
+    switch(apps)
+    assert apps.migrate().exit_code == 0
+
+
+@pytest.mark.parametrize("is_custom", [True, False])
+def test_a_create_keeps_the_entries_that_it_sends_for_other_fields(apps, is_custom):
+    """The dry run of a copy relies on that."""
+    fields = {"f:metadata": {"f:labels": {"f:set": {}, "f:unset": {}}}}
+    body = apps.body("v1", "copy") if is_custom else {"apiVersion": "v1", "kind": "ConfigMap"}
+    entry = {"manager": "earlier", "operation": "Apply", "apiVersion": body["apiVersion"], "fieldsType": "FieldsV1"}
+    body["metadata"] = {"name": "copy", "labels": {"set": "a"}, "managedFields": [entry | {"fieldsV1": fields}]}
+    path = apps.path("v1", "")[:-1] if is_custom else CONFIG_MAPS
+    entries = apps.client.call("POST", f"{path}?dryRun=All&fieldManager=creator", body)["metadata"]["managedFields"]
+    assert {entry["manager"]: entry["fieldsV1"]["f:metadata"]["f:labels"] for entry in entries} == {
+        "earlier": {"f:unset": {}},
+        "creator": {".": {}, "f:set": {}},
+    }
+
+
 def test_what_may_not_be_listed_is_unchecked(apps, monkeypatch):
     create_child(apps, "Update")
     switch(apps)
@@ -281,6 +335,10 @@ def test_an_admission_rule_keeps_the_old_version_until_it_is_corrected(apps):
     assert (result.exit_code, apps.stored_versions()) == (1, ["v1", "v2"])
     assert f"ValidatingAdmissionPolicy {apps.singular}: its rule or paramKind has v1" in result.stderr
     assert "1 of 2 objects affected" in diff(apps).stdout
+    assert [apps.migrate(*options).exit_code for options in (["--force"], [], ["--dry-run"])] == [0, 1, 1]
+    apps.release("v2", v1=False, v2=True)
+    without_names = ["versions", "migrate-storage", f"--kubeconfig={apps.kubeconfig}", "--dry-run"]
+    assert f"ValidatingAdmissionPolicy {apps.singular}" in CliRunner().invoke(main, without_names).stderr
     rule["apiVersions"] = ["v2"]
     apps.client.call("PATCH", f"{policies}/{apps.singular}", {"spec": spec}, content_type=MERGE)
     apps.assert_migrates()

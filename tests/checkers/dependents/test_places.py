@@ -65,6 +65,7 @@ CASES = [
     ("admission rule", webhooks(rule("v1", resource="pools/status"), rule("v2")), "v1"),
     ("admission rule", webhooks(rule("v1"), rule("v2")), ""),
     ("admission rule", webhooks(rule("*")), ""),
+    ("admission rule", webhooks(rule("v1"), rule("*", resource="*")), "v1"),
     ("admission rule", webhooks(rule("v1", resource="lakes")), ""),
     ("admission rule", webhooks(rule("v1", resource="*", group="*")), ""),
     ("rule or paramKind", {"spec": {"matchConstraints": {"resourceRules": [rule("v1")]}}}, "v1"),

@@ -120,6 +120,8 @@ def _in_rules(rules: Iterable[Json], target: Target) -> Iterator[str]:
         groups, operations = items_at(rule, "apiGroups"), items_at(rule, "operations")
         for resource in items_at(rule, "resources"):
             plural, _, subresource = resource.partition("/")
+            if plural == "*" and "*" in items_at(rule, "apiVersions"):  # It stands in for no rule about this CRD.
+                continue
             # A rule for all resources of all groups is not meant for this CRD.
             if (target.group in groups and plural in (target.plural, "*")) or (
                 "*" in groups and plural == target.plural

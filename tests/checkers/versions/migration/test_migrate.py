@@ -158,7 +158,7 @@ def test_loses_fields_only_when_forced(server, api):
     assert run(server) == (
         1,
         "",
-        f"{loss}crdkit: nothing was written; use --force to migrate and accept these losses\n",
+        f"{loss}crdkit: nothing was written; correct that, or use --force to accept these losses\n",
     )
     server.apply(renaming_crd("v1beta1"))
     assert api.call("GET", f"{kilns}/a")["color"] == "blue"

@@ -57,7 +57,9 @@ class AddedValues:
             changed = paths.replace(dry_run.before, difference.path, difference.after)
             defaulted = self._converter.defaulted_fields(new)
             client = self._resources.client
-            affected = affected_fields(client, url, changed, difference.path, new["apiVersion"], defaulted)
+            affected = affected_fields(
+                client, url, changed, difference.path, new["apiVersion"], defaulted, are_absent=True
+            )
             if affected is None:
                 return False
             self._defaults[key] = bool(affected)

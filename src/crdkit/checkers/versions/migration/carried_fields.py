@@ -6,7 +6,6 @@ field. The two differ only for another value, so one dry run with such a value s
 
 from collections.abc import Iterator
 from functools import cached_property
-from http import HTTPStatus
 from itertools import chain, islice
 from typing import Final
 
@@ -15,13 +14,12 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import SUPPORTED
-from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
-from crdkit.checkers.comparison import CONVERTIBLE_METADATA, is_empty_or_zero
-from crdkit.checkers.remote.client import ApiError, Client
+from crdkit.checkers.comparison import is_empty_or_zero
+from crdkit.checkers.remote.client import Client
 from crdkit.checkers.samples import scalars
 from crdkit.checkers.samples.generator import Choices, Generator
 from crdkit.checkers.samples.nodes import Node
-from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, REJECTED_CONTENT
+from crdkit.checkers.versions.migration.probes import try_create, try_patch
 
 _PARSED_STRINGS: Final = ("1Gi", "example.com:80", "10%", "a=b", "a,b", "0 1 * * *", "true", '{"a":"b"}')
 """What a webhook may expect in a string whose schema does not say, beyond the usual samples."""
@@ -70,13 +68,13 @@ class FieldQuestion:
         self._root = Node(schema, max(SUPPORTED))
 
     def ask(self, url: str, obj: JsonObject, path: FieldPath) -> bool | None:
-        """Return whether any value survives a dry run, or None if the server accepts none. Raises `ApiError`.
+        """Return whether any value survives a dry run, or None if the server accepts none.
 
         The dry runs start from an example: ``obj``, which was read from ``url`` and has the field at ``path``.
         """
         is_carried = None
         for value in self._values():
-            if response := next(self._responses(url, obj, path, value), None):
+            if response := self._response(url, obj, path, value):
                 if has_value_in(self._field, fields_with_values(response, self._schema)):
                     return True
                 is_carried = False
@@ -100,23 +98,16 @@ class FieldQuestion:
         yield paths.replace(obj, path, value)
         yield self._generator.embed(self._root, self._field, value)
 
-    def _responses(self, url: str, obj: JsonObject, path: FieldPath, value: Json) -> Iterator[JsonObject]:
-        """Yield the response to each dry run with a value that the server accepts."""
+    def _response(self, url: str, obj: JsonObject, path: FieldPath, value: Json) -> JsonObject | None:
+        """Return the response to the first dry run with a value that the server accepts."""
         section = str(path[0])
-        query = f"?dryRun=All&fieldManager={FIELD_MANAGER}"
-        collection, _, name = url.rpartition("/")
-        metadata = {key: obj["metadata"].get(key) for key in CONVERTIBLE_METADATA} | {"generateName": f"{name}-"}
-        identity = {"apiVersion": obj["apiVersion"], "kind": obj["kind"], "metadata": metadata}
         for content in self._contents(obj, path, value):
-            target = f"{url}/status" if self._is_subresource else url
-            yield from self._accepted("PATCH", target + query, {section: content[section]}, MERGE_PATCH)
-            if not self._is_subresource:  # Only a new object can have another value in an immutable field.
-                yield from self._accepted("POST", collection + query, content | identity, "application/json")
-
-    def _accepted(self, method: str, url: str, body: Json, content_type: str) -> Iterator[JsonObject]:
-        try:
-            yield self._client.call(method, url, body, content_type=content_type)
-        except ApiError as error:
-            # A webhook that cannot parse the value fails the request with 500, and the example may be gone.
-            if error.code not in (*REJECTED_CONTENT, HTTPStatus.INTERNAL_SERVER_ERROR, HTTPStatus.NOT_FOUND):
-                raise
+            patch = {section: content[section]}
+            if self._is_subresource:
+                response = try_patch(self._client, f"{url}/status", patch)
+            else:  # Only a new object can have another value in an immutable field.
+                copy = content | {name: obj[name] for name in RESOURCE_FIELDS}
+                response = try_patch(self._client, url, patch) or try_create(self._client, url, copy, {})
+            if response:
+                return response
+        return None

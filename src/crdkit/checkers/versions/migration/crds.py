@@ -92,8 +92,8 @@ def target(crd: JsonObject) -> Target:
 
 
 def is_withdrawn(crd: JsonObject, version: str) -> bool:
-    """Return whether an old version is not served, or could be removed once ``storedVersions`` is trimmed."""
-    return version in stored_versions(crd) or version not in served_versions(crd)
+    """Return whether a migration is meant to retire an old version. While it retires a stored one, others may stay."""
+    return not needs_migration(crd) or version in stored_versions(crd) or version not in served_versions(crd)
 
 
 def has_status(crd: JsonObject, version: str) -> bool:
@@ -116,14 +116,14 @@ def needs_migration(crd: JsonObject) -> bool:
 def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
     """Return the named CRDs, or all that need migration if ``names`` is empty. Raises `ApiError`.
 
-    A CRD whose ``storedVersions`` is trimmed needs one if a place that can be repaired names an unserved version.
+    A CRD whose ``storedVersions`` is trimmed needs one if anything depends on a version that it does not serve.
     """
     if names:
         return [checked(client.call("GET", f"{CRDS}/{name}")) for name in names]
     crds = list(map(checked, client.list(CRDS)))
     trimmed = [crd for crd in crds if is_true(crd, "Established") and not needs_migration(crd)]
     targets = [Target(crd, {*served_versions(crd), storage_version(crd)}) for crd in trimmed]
-    found = survey(client, targets, [place for place in PLACES if place.action is Action.REPAIR])
+    found = survey(client, targets, [place for place in PLACES if place.action is not Action.MENTION])
     # If the objects of a CRD cannot be listed, its migration reports the error.
     stale = {dependent.target.name for dependent in found.dependents} | found.unchecked.keys()
     return [crd for crd in crds if needs_migration(crd) or crd["metadata"]["name"] in stale]

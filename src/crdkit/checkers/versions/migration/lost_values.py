@@ -146,19 +146,22 @@ def is_reformatted(difference: Difference) -> bool:
     return isinstance(before, dict) and means_the_same(before, after)
 
 
-def is_omitted_struct(difference: Difference, root: Structural) -> bool:
+def is_omitted_struct(difference: Difference, dry_run: DryRun) -> bool:
     """Return whether an empty object is omitted, as Go's ``omitzero`` does, where only its content has a meaning.
 
-    An empty label selector matches everything. In a union, whose optional fields are all objects, an empty member is
-    the choice, as ``selfSigned: {}`` is in cert-manager's Issuer.
+    An empty label selector matches everything. In a union, an empty member is the choice, as ``selfSigned: {}`` is in
+    cert-manager's Issuer. A union has a field that names the member, or has only objects as its optional fields.
     """
     fields = difference.schema.properties
     if (difference.before, difference.after) != ({}, ABSENT) or not fields or "matchLabels" in fields:
         return False
-    parent = _declared(root, difference.field.parent)
+    parent = _declared(dry_run.schema, difference.field.parent)
     assert parent is not None
     options = [field for name, field in parent.properties.items() if name not in parent.required]
-    return not difference.is_parent_lost and (len(options) < 2 or any(field.type != "object" for field in options))
+    siblings = paths.get(dry_run.before, difference.path.parent).values()
+    is_named = str(difference.path[-1]).lower() in (value.lower() for value in siblings if isinstance(value, str))
+    is_union = is_named or (len(options) > 1 and all(field.type == "object" for field in options))
+    return not (is_union or difference.is_parent_lost)
 
 
 def find_doubts(dry_run: DryRun, new_schema: Structural, new: JsonObject) -> Iterator[tuple[Doubt, FieldPath]]:

@@ -16,11 +16,12 @@ from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import counted
 from crdkit.checkers.report.progress import Progress
-from crdkit.checkers.versions.migration import crds, repair, save, trim
+from crdkit.checkers.versions.migration import crds, save, trim
 from crdkit.checkers.versions.migration.crds import ObjectReference
 from crdkit.checkers.versions.migration.entry_conversion import EntryConverter
 from crdkit.checkers.versions.migration.objects import CustomResources
 from crdkit.checkers.versions.migration.qualify import Qualifier
+from crdkit.checkers.versions.migration.repair import Repairer
 from crdkit.checkers.versions.migration.write import Writer, WriteResult
 
 _REMEDIES: Final = {
@@ -72,7 +73,10 @@ class Migration:
         return not reason
 
     def qualify(self, *, dry_run: bool) -> Risk | None:
-        """Report what the objects or their field managers may lose, and return the risk if there is one."""
+        """Report what the objects or their field managers may lose, and return the risk if there is one.
+
+        Unless it is a ``dry_run``, this can restart the server's watch cache, which ends the watches of the objects.
+        """
         with self._output.progress() as progress:
             progress.begin(f"Listing {self.name}")
             try:
@@ -85,7 +89,9 @@ class Migration:
                 return None
             progress.begin(f"Checking the objects of {self.name}", len(self._references))
             qualifier = Qualifier(self._resources, self._converter)
-            result = qualifier.qualify(self._references, progress.advance, dry_run=dry_run, force=self._force)
+            result = qualifier.check_values(self._references, progress.advance)
+            obstacle = "" if dry_run else qualifier.restart_watch_cache_if_safe(result, force=self._force)
+            qualifier.check_managers(self._references, result)
         losses = crds.predict_losses(self._crd)
         for loss in losses:
             self._warn(loss)
@@ -93,12 +99,12 @@ class Migration:
             severity = "" if problem.severity is Severity.ERROR else problem.severity
             self._warn(": ".join(filter(None, (severity, _first_and_others(names), problem.message, problem.detail))))
         risk = self._advise(problem.message for problem in result.problems)
-        if result.obstacle:
-            self._warn(f"cannot replace what an earlier webhook may have converted: {result.obstacle}")
+        if obstacle:
+            self._warn(f"cannot replace what an earlier webhook may have converted: {obstacle}")
             return Risk.UNKNOWN_LOSSES
         return risk if losses or result.has_errors else None
 
-    def preview(self, found: Survey) -> bool:
+    def preview(self, found: Survey, written: Collection[str]) -> bool:
         """Report the writes that the other stages would make, and return whether nothing is left to migrate."""
         total = counted(len(self._references), "object")
         entries = sum(bool(reference.other_versions) for reference in self._references)
@@ -111,9 +117,9 @@ class Migration:
             self._echo(f"the managedFields of {counted(entries, 'object')} name another version")
         dependents = self._own(found)
         for dependent in dependents:
-            if dependent.place in (LAST_APPLIED, OWNER_REFERENCE):
-                change = f"from {dependent.version} to {self._resources.version}"
-                self._echo(f"would move the {dependent.place.name} of {dependent} {change}")
+            if dependent.place is LAST_APPLIED:
+                self._announce_repair(dependent)
+        self.repair(found, written, dry_run=True)
         self._report_dependents([each for each in dependents if each.place.action is not Action.REPAIR], found)
         return not (self._blocking(dependents) or (self._references and crds.needs_migration(self._crd)))
 
@@ -130,27 +136,36 @@ class Migration:
     def _save(self, directory: Path, references: Sequence[ObjectReference]) -> Mapping[str, str]:
         saved = save.save(self._resources, references, directory)
         for version, path in saved.files.items():
-            status = ", and again with --subresource=status" if crds.has_status(self._crd, version) else ""
-            command = f"kubectl replace -f {shlex.quote(path)}"
-            self._echo(f"saved the objects as {version}; to restore them, run {command}{status}")
+            # The first replace takes the changed fields from their managers, and the second restores the managedFields.
+            status = "once with --subresource=status and then " if crds.has_status(self._crd, version) else ""
+            advice = f"correct the conversion, and run this {status}twice: kubectl replace -f {shlex.quote(path)}"
+            self._echo(f"saved the objects as {version}; to restore them, {advice}")
         return saved.unread
 
-    def repair(self, found: Survey, written: Collection[str]) -> bool:
-        """Repair the ownerReferences, and return whether there were any. The CRDs ``written`` have been migrated."""
+    def repair(self, found: Survey, written: Collection[str], *, dry_run: bool = False) -> None:
+        """Repair the ownerReferences. The objects of the CRDs in ``written`` have been migrated."""
         children = [dependent for dependent in self._own(found) if dependent.place is OWNER_REFERENCE]
-        repaired = 0
+        if not children:
+            return
+        owners = None if self._force else {owner.uid for owner in crds.scan(self._client, self._crd, lambda: None)}
+        repairer = Repairer(self._client, self._resources.version, owners, written)
         with self._output.progress() as progress:
             progress.begin(f"Repairing the children of {self.name}", len(children))
-            for child, error in repair.repair_owner_references(
-                self._client, children, self._resources.version, written
-            ):
-                if error:
-                    self._warn(f"cannot repair the ownerReference of {child}: {error}")
-                repaired += not error
+            errors = []
+            for child in children:
+                errors.append(repairer.repair(child, dry_run=dry_run))
                 progress.advance()
-        if repaired:
-            self._echo(f"repaired {counted(repaired, 'ownerReference')}")
-        return bool(children)
+        for child, error in zip(children, errors, strict=True):
+            if error:
+                self._warn(f"cannot repair the ownerReference of {child}: {error}")
+            elif dry_run:
+                self._announce_repair(child)
+        if "" in errors and not dry_run:
+            self._echo(f"repaired {counted(errors.count(''), 'ownerReference')}")
+
+    def _announce_repair(self, dependent: Dependent) -> None:
+        change = f"from {dependent.version} to {self._resources.version}"
+        self._echo(f"would move the {dependent.place.name} of {dependent} {change}")
 
     def verify(self, found: Survey) -> bool:
         """Report what still depends on an old version, and return whether the migration may finish."""
@@ -160,8 +175,8 @@ class Migration:
         blocking = self._blocking(dependents)
         if blocking:
             versions = " and ".join(sorted({dependent.version for dependent in blocking}))
-            advice = "" if self._force else "; correct that and run the command again, or finish with --force"
-            self._warn(f"{versions} cannot be removed yet{advice}")
+            advice = "correct that and run the command again, or finish with --force"
+            self._warn(f"{versions} cannot be removed yet; {'finishing because of --force' if self._force else advice}")
         return not self._result.failures and (self._force or not blocking)
 
     def trim(self) -> bool:

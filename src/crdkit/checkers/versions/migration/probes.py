@@ -22,6 +22,7 @@ from crdkit.apiserver.managedfields.entries import APPLY, ManagedFields, Manager
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import Path
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
+from crdkit.checkers.comparison import CONVERTIBLE_METADATA
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.samples.scalars import other_values
 from crdkit.checkers.versions.migration.managed_fields import read_entries
@@ -81,7 +82,7 @@ def _marker(api_version: str, fields: Sequence[Path]) -> JsonObject:
         "operation": APPLY,
         "apiVersion": api_version,
         "fieldsType": "FieldsV1",
-        "fieldsV1": sets.from_paths(*sorted([("f:metadata", "f:generateName"), *fields])),
+        "fieldsV1": sets.from_paths(*sorted([("f:metadata", "f:deletionGracePeriodSeconds"), *fields])),
     }
 
 
@@ -93,17 +94,38 @@ def try_patch(client: Client, url: str, patch: JsonObject) -> JsonObject | None:
         return None
 
 
+def try_create(client: Client, url: str, obj: JsonObject, more: JsonObject) -> JsonObject | None:
+    """Create a copy of the object at ``url`` in a dry run, with ``more`` metadata. Return None if that fails."""
+    collection, _, name = url.rpartition("/")
+    metadata = {key: obj["metadata"].get(key) for key in CONVERTIBLE_METADATA} | {"generateName": f"{name}-"} | more
+    try:
+        return client.call(
+            "POST", f"{collection}?dryRun=All&fieldManager={FIELD_MANAGER}", obj | {"metadata": metadata}
+        )
+    except ApiError:
+        return None
+
+
 def affected_fields(
-    client: Client, url: str, changed: JsonObject, path: FieldPath, api_version: str, watched: Sequence[Path]
+    client: Client,
+    url: str,
+    changed: JsonObject,
+    path: FieldPath,
+    api_version: str,
+    watched: Sequence[Path],
+    *,
+    are_absent: bool = False,
 ) -> set[Path] | None:
     """Return those ``watched`` fields of another ``api_version`` that change with the field at ``path``.
 
     ``changed`` is the object at ``url`` with another value in that field. It is sent in a dry run, with an entry that
     owns the watched fields, and so loses those that change. The result is None if the response does not show them.
+    If the watched fields ``are_absent`` from the object, a new copy of it shows them as well.
     """
-    section = str(path[0])
-    patch = {section: changed[section], "metadata": {"managedFields": [_marker(api_version, watched)]}}
-    response = try_patch(client, url, patch)
+    section, metadata = str(path[0]), {"managedFields": [_marker(api_version, watched)]}
+    response = try_patch(client, url, {section: changed[section], "metadata": metadata})
+    if response is None and are_absent:  # A rule may forbid adding the field to an object that exists.
+        response = try_create(client, url, changed, metadata)
     marker = read_entries(response).get(ManagerId(FIELD_MANAGER, APPLY, "", "")) if response else None
     return None if marker is None else {field for field in watched if not sets.has(marker.fields, field)}
 

@@ -57,8 +57,8 @@ class Qualification:
     """
 
     problems: dict[Problem, dict[str, None]] = field(default_factory=dict)
-    obstacle: str = ""
-    """Why the server may have copies that an earlier webhook has converted. Not even a forced migration goes on."""
+    webhook_errors: list[str] = field(default_factory=list)
+    """For each object that needs a conversion, why the webhook may be down, or "" if it has responded."""
     first: dict[Problem, Problem] = field(default_factory=dict)
 
     def add(self, problem: Problem, names: Iterable[str]) -> None:
@@ -81,36 +81,33 @@ class Qualifier:
         self._uses_webhook = crds.uses_webhook(resources.crd)
         self._added = AddedValues(resources, converter)
 
-    def qualify(
-        self, references: Sequence[ObjectReference], advance: Callable[[], None], *, dry_run: bool, force: bool
-    ) -> Qualification:
-        """Check the values, make the server convert the objects again, and check the field managers.
+    def restart_watch_cache_if_safe(self, result: Qualification, *, force: bool) -> str:
+        """Make the server convert the objects with the present webhook. Return "", or why no write may follow.
 
-        The server keeps its converted copies in a ``dry_run``, and if the webhook loses a value or fails, since the
-        next write of any client would store that loss. With ``force``, it is enough that it converts one object.
-        Raises `ApiError` if the server rejects the request to discard its copies.
+        The server keeps its converted copies if the webhook loses a value or fails, since the next write of any client
+        would store that loss. With ``force``, it is enough that it converts one object. Raises `ApiError` if the
+        server rejects the request.
         """
-        resources, result = self._resources, Qualification()
-        errors = self._check_values(references, result, advance)
+        resources, errors = self._resources, result.webhook_errors
         is_unserved = bool(crds.predict_losses(resources.crd))
-        if self._uses_webhook and not dry_run and (errors or (references and is_unserved)):
-            if force and errors and all(errors):
-                result.obstacle = errors[0]
-            elif force or not (result.has_errors or is_unserved):
-                result.obstacle = "" if restart_watch_cache(resources.client, resources.crd) else "it has not reacted"
+        if not (self._uses_webhook and (errors or is_unserved)) or (not force and (result.has_errors or is_unserved)):
+            return ""
+        if errors and all(errors):
+            return errors[0]
+        return "" if restart_watch_cache(resources.client, resources.crd) else "the server has not reacted"
+
+    def check_managers(self, references: Sequence[ObjectReference], result: Qualification) -> None:
+        """Add the reasons why a field manager could lose fields to ``result``."""
+        resources = self._resources
         managed = [reference for reference in references if reference.other_versions]
         with resources.each(self._check_managers, managed, resources.with_entry_versions(managed)) as results:
             for reference, messages in results:
                 for message in messages:
                     result.add(Problem(message), [str(reference)])
-        return result
 
-    def _check_values(
-        self, references: Sequence[ObjectReference], result: Qualification, advance: Callable[[], None]
-    ) -> list[str]:
-        """Add the problems with values to ``result``. Return the `webhook_error` of each object that has one."""
-        resources = self._resources
-        errors = []
+    def check_values(self, references: Sequence[ObjectReference], advance: Callable[[], None]) -> Qualification:
+        """Return the problems with the objects' values."""
+        resources, result = self._resources, Qualification()
         carried: dict[str, set[FieldPath]] = {version: set() for version in resources.old_versions}
         doubted: dict[tuple[str, Doubt], list[str]] = {}
         examples: dict[tuple[str, FieldPath], dict[str, _Example]] = {}
@@ -124,8 +121,8 @@ class Qualifier:
                     doubted.setdefault((example.version, doubt), []).append(str(reference))
                     if len(known := examples.setdefault((example.version, doubt.field), {})) < _EXAMPLES:
                         known[reference.uid] = example
-                if observation.webhook_error is not None:
-                    errors.append(observation.webhook_error and f"{reference}: {observation.webhook_error}")
+                if (error := observation.webhook_error) is not None:
+                    result.webhook_errors.append(error and f"{reference}: {error}")
                 advance()
         responses = {
             (version, path): has_value_in(path, carried[version]) or self._ask(path, found.values())
@@ -134,10 +131,10 @@ class Qualifier:
         for (version, doubt), names in doubted.items():
             if loss := doubt.problem(is_carried=responses[version, doubt.field]):
                 result.add(loss, names)
-        return errors
+        return result
 
     def _ask(self, path: FieldPath, examples: Iterable[_Example]) -> bool | None:
-        """Return whether the webhook carries a field's values, or None if no dry run shows it. Raises `ApiError`."""
+        """Return whether the webhook carries a field's values, or None if no dry run shows it."""
         resources = self._resources
         for reference, version, obj, location in examples:
             has_status = crds.has_status(resources.crd, version)
@@ -192,7 +189,7 @@ class Qualifier:
         is_converted = self._uses_webhook and version != self._resources.version
         zeros: list[tuple[Doubt, FieldPath]] = []
         for difference in lost_values.find_differences(dry_run):
-            is_omitted = is_converted and lost_values.is_omitted_struct(difference, dry_run.schema)
+            is_omitted = is_converted and lost_values.is_omitted_struct(difference, dry_run)
             if is_omitted:
                 zeros.append((Doubt(difference.field, "{}", is_in_place=False), difference.path))
             is_expected = (

@@ -10,7 +10,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
+from crdkit.apiserver.managedfields.last_applied import ANNOTATION
 from crdkit.checkers.remote.client import ApiError
 from crdkit.checkers.versions.migration.crds import ObjectReference
 from crdkit.checkers.versions.migration.objects import CustomResources, Listed, explain
@@ -55,5 +58,8 @@ def _read(
     except ApiError as error:
         is_unconvertible = error.code == HTTPStatus.INTERNAL_SERVER_ERROR and version != resources.version
         return _read(resources, resources.version, reference, {}) if is_unconvertible else error
-    # kubectl replace uses the current resourceVersion if the file has none.
-    return obj | {"metadata": {key: value for key, value in obj["metadata"].items() if key != "resourceVersion"}}
+    # kubectl replace uses the current resourceVersion if the file has none. It would fill the last-applied annotation
+    # with the whole object, so that the next kubectl apply deleted the fields of all other clients.
+    obj = paths.replace(obj, METADATA / "resourceVersion", ABSENT)
+    saved: JsonObject = paths.replace(obj, METADATA / "annotations" / ANNOTATION, ABSENT)
+    return saved

@@ -9,6 +9,7 @@ from pathlib import Path
 import click
 
 from crdkit.apiserver.directories import NoHomeDirectory, default_state_directory
+from crdkit.checkers.dependents.places import OWNER_REFERENCE
 from crdkit.checkers.dependents.survey import survey
 from crdkit.checkers.remote.client import ApiError, Client, Unreachable
 from crdkit.checkers.remote.kubeconfig import ConfigError, find_context, load_context
@@ -52,7 +53,7 @@ def migrate_storage(
     as a Helm release or an admission rule.
 
     Name each CRD in full, such as crontabs.stable.example.com. Without names, the command migrates each CRD that has an
-    old version in status.storedVersions, or something to repair for an unserved version.
+    old version in status.storedVersions, or on whose unserved versions something depends.
 
     Nothing is written without --force if a value would be lost or changed, or if its manager cannot be determined.
     With a conversion webhook, migrate while the old version is still served: its values cannot be checked later.
@@ -73,7 +74,7 @@ def migrate_storage(
                 reporting.echo("nothing to migrate")
             risks = {each: each.qualify(dry_run=dry_run) for each in migrations if each.wait_until_served()}
             if directory is None:
-                finished = _preview(client, [each for each, risk in risks.items() if risk is not Risk.UNKNOWN_LOSSES])
+                finished = _preview(client, risks)
             else:
                 finished = _migrate(client, _accepted(risks, force=force), directory)
     except (ConfigError, ApiError, Unreachable, NoHomeDirectory) as error:
@@ -86,16 +87,18 @@ def _accepted(risks: Mapping[Migration, Risk | None], *, force: bool) -> list[Mi
     found = set(filter(None, risks.values()))
     accepted = [migration for migration, risk in risks.items() if risk is not Risk.UNKNOWN_LOSSES]
     if found and not (force and accepted):
-        advice = "; use --force to migrate and accept these losses" if found == {Risk.LOSSES} else ""
+        advice = "; correct that, or use --force to accept these losses" if found == {Risk.LOSSES} else ""
         reporting.warn(f"crdkit: nothing was written{advice}")
         return []
     return accepted
 
 
-def _preview(client: Client, migrations: Sequence[Migration]) -> list[Migration]:
-    """Report what some migrations would write, and return those that have nothing left to do."""
+def _preview(client: Client, risks: Mapping[Migration, Risk | None]) -> list[Migration]:
+    """Report what some migrations would write, and return those that have no risk and nothing left to do."""
+    migrations = [migration for migration, risk in risks.items() if risk is not Risk.UNKNOWN_LOSSES]
     found = survey(client, [migration.target for migration in migrations])
-    return [migration for migration in migrations if migration.preview(found)]
+    names = {migration.name for migration in migrations}
+    return [migration for migration in migrations if migration.preview(found, names) and not risks[migration]]
 
 
 def _migrate(client: Client, migrations: Sequence[Migration], directory: Path) -> list[Migration]:
@@ -106,7 +109,9 @@ def _migrate(client: Client, migrations: Sequence[Migration], directory: Path) -
         reporting.fail(f"cannot save the objects in {directory}: {error.strerror}; pass --save-dir")
     targets = [migration.target for migration in migrations]
     found = survey(client, targets)
-    if [migration for migration in migrations if migration.repair(found, written)]:
+    for migration in migrations:
+        migration.repair(found, written)
+    if any(dependent.place is OWNER_REFERENCE for dependent in found.dependents):
         found = survey(client, targets)
     finished = [migration for migration in migrations if migration.verify(found) and migration.trim()]
     for migration in migrations:
