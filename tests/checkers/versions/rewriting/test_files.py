@@ -38,9 +38,9 @@ EDITS = {
     ),
     "the comments of a removed field stay": (
         "spec:\n  old:\n    a: '#1' # inside\n  # about kept\n  kept: 1\n",
-        "spec:\n  # inside\n  # about kept\n  kept: 1\n",
+        "spec:\n  # old.a: inside\n  # about kept\n  kept: 1\n",
     ),
-    "a field is split": ("a: h:1 # where\nz: 1\n", '# where\nhost: h\nport: "1"\nz: 1\n'),
+    "a field is split": ("a: h:1 # where\nz: 1\n", '# a: where\nhost: h\nport: "1"\nz: 1\n'),
     "the first field of an item is removed": ("l:\n- a: 1\n  # b\n  b: 2\n", "l:\n- # b\n  b: 2\n"),
     "items are added and removed": (
         "l:\n  - a # 1\n  - b\n  # 3\n  - c\n",
@@ -50,10 +50,38 @@ EDITS = {
     "a flow mapping stays one": ("spec: {min: 1, max: 5} # c\n", "spec: {size: {min: 1, max: 5}} # c\n"),
     "a flow mapping of several lines": (
         "spec: {\n  a: 1, # one, or two\n  b: 2,\n  c: 3, # three\n}\n",
-        'spec: {\n  a: 1, # one, or two\n  d: "x, y",\n  c: 3, # three\n}\n',
+        'spec: {\n  a: 1, # one, or two\n  b: "x, y",\n  c: 3, # three\n}\n',
+    ),
+    "comments get names if the fields of a flow mapping change": (
+        "spec: {\n  a: 1, # one, or two\n  # before\n  b: 2,\n  c: 3, # three\n}\n",
+        "spec: {\n  # a: one, or two\n  # b: before\n  b: 2,\n  c: 3,\n  # c: three\n}\n",
+    ),
+    "a shared boolean does not show a new name": (
+        "durable: false  # replayed\npaused: false\n",
+        "# durable: replayed\nbackend:\n  persistent: false\nsuspended: false\n",
+    ),
+    "comments in another column": (
+        "s:\n  k: 1\n# above\n  a:\n    b: 2\n    # below\n  z: 3\n",
+        "s:\n  k: 1\n  # a: above\n  # a: below\n  z: 3\n",
+    ),
+    "a single boolean may be inverted": ("shown: true # s\n", "# shown: s\nhidden: false\nfresh: true\n"),
+    "a shared number does not show a new name": ("a: 5 # x\nb: 5 # y\n", "# a: x\nd: 5\nc: 5\n# b: y\n"),
+    "a number that arrives in two places": ("a: 5 # x\n", "# a: x\nb: 5\nc:\n  d: 5\n"),
+    "a shared key does not show a new name": ("a: # x\n  name: p\n", "# a: x\nb:\n  name: q\n"),
+    "equal fields move from two places": (
+        "a:\n  k: 1 # x\nb:\n  k: 1 # y\n",
+        "# a.k: x\nc:\n  d:\n    k: 1\n  e:\n    k: 1\n# b.k: y\n",
+    ),
+    "the items of a renamed list keep their comments": (
+        "old:\n  # main\n  - name: p\n    prefetch: 0 # unlimited\n  - name: q # second\n",
+        "new:\n  # main\n  - name: p\n    # prefetch: unlimited\n    limit: 0\n  - name: q # second\n",
+    ),
+    "changed items in another order": (
+        "l:\n- {name: p, a: 1} # x\n- {name: q, a: 1} # y\n",
+        "l:\n# [0]: x\n- name: q\n  b: 1\n# [1]: y\n- name: p\n  b: 1\n",
     ),
     "a string that needs quotes": ("a: x\nb: [x]\n", 'a: "no"\nb: ["1"]\n'),
-    "a string of several lines": ("a: x # c\n", "# c\na: |\n  1\n  2\n"),
+    "a string of several lines": ("a: x # c\n", "# a: c\na: |\n  1\n  2\n"),
     "an empty value": ("a:\nb: 1", "a: 2\nb: 1"),
     "an alias follows its anchor": ("a: &x {b: 1}\nc: *x\n", "a: &x {f: 1}\nc: *x\n"),
     "a merge stays": ("a: &x {b: 1}\nd:\n  <<: *x\n  e: 1\n", "a: &x {b: 1}\nd:\n  <<: *x\n  e: 2\n"),
@@ -107,7 +135,7 @@ def test_any_value_becomes_any_other_and_keeps_each_comment(old: Any, new: Any, 
         text = json.dumps(old, indent=indent)
     else:
         lines = yaml.safe_dump(old, default_flow_style=flow, indent=indent, default_style='"', width=9999).splitlines()
-        text = "# YAML\n" + "".join(f"{line} #{number}\n" for number, line in enumerate(lines))
+        text = "# YAML\n" + "".join(f"{line} #c{number}\n" for number, line in enumerate(lines))
     result = rewrite(text.encode(), [new]).decode()
     assert values_of(result) == [new]
-    assert set(re.findall(r"#\d+", result)) == set(re.findall(r"#\d+", text))
+    assert set(re.findall(r"c\d+", result)) == set(re.findall(r"c\d+", text))

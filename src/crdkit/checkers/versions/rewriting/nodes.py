@@ -1,6 +1,7 @@
 """Finds where each value, field and comment is in the text of a YAML document. Positions count characters."""
 
 import re
+from bisect import bisect_left
 from collections.abc import Iterator
 from typing import Any, Final, NamedTuple
 
@@ -53,6 +54,28 @@ class Layout:
     def column(self, position: int) -> int:
         """Return the number of characters before a position in its line."""
         return position - self.text.rfind("\n", 0, position) - 1
+
+    def comments_in(self, start: int, end: int) -> list[re.Match[str]]:
+        """Return the comments that start between two positions."""
+        first, last = (bisect_left(self.comments, limit, key=re.Match.start) for limit in (start, end))
+        return self.comments[first:last]
+
+    def starts_line(self, position: int) -> bool:
+        """Return whether only white space precedes a position in its line."""
+        return not self.text[position - self.column(position) : position].strip()
+
+    def subject(self, node: Node, position: int) -> list[str | int]:
+        """Return the keys that lead from a node to the innermost entry that the comment at a position is about."""
+        entry = next((entry for entry in node.entries if entry.head <= position < entry.end), None)
+        if entry:
+            return [entry.key, *self.subject(entry.value, position)]
+        if not (node.entries and node.start <= position < node.end):
+            return []
+        # Between entries, a comment is about the previous one if it ends that line, or is indented like its content.
+        is_deeper = not node.is_flow and self.column(position) > self.column(node.entries[0].start)
+        if self.starts_line(position) and not is_deeper:
+            return [entry.key for entry in node.entries if entry.start > position][:1]
+        return [entry.key for entry in node.entries if entry.end <= position][-1:]
 
     def _node(self, event: Any) -> Node:
         start = event.start_mark.index
