@@ -43,17 +43,36 @@ RETRY = {"type": "object", "default": {}, "properties": {"count": {"type": "inte
 def rename(obj: Any, api_version: str) -> Any:
     if obj["metadata"]["name"] == "broken":
         raise ValueError("no")
-    names = {"seats": "capacity", "heated": "warm"}
+    names = {"seats": "capacity", "heated": "warm", "capacity": "seats", "warm": "heated"}
     return obj | {"apiVersion": api_version, "spec": {names.get(key, key): item for key, item in obj["spec"].items()}}
 
 
 def needs_defaults(obj: Any, api_version: str) -> Any:
-    assert "heated" in obj["spec"]
+    assert obj["spec"].keys() & {"heated", "warm"}
     return rename(obj, api_version)
 
 
 def like_go(obj: Any, api_version: str) -> Any:
-    return rename(obj | {"spec": {"heated": False} | obj["spec"], "status": {}}, api_version)
+    zero = {"heated" if api_version.endswith("/v1") else "warm": False}
+    return rename(obj | {"spec": zero | obj["spec"], "status": {}}, api_version)
+
+
+def forgets(obj: Any, api_version: str) -> Any:
+    return rename(obj | {"spec": {key: item for key, item in obj["spec"].items() if key != "note"}}, api_version)
+
+
+def omits_zeros(obj: Any, api_version: str) -> Any:
+    return rename(obj | {"spec": {key: item for key, item in obj["spec"].items() if item}}, api_version)
+
+
+def one_way(obj: Any, api_version: str) -> Any:
+    if not api_version.endswith("/v1"):
+        raise NotImplementedError
+    return rename(obj, api_version)
+
+
+def same(obj: Any, api_version: str) -> Any:
+    return obj | {"apiVersion": api_version}
 
 
 def write_crd(old: Any = None, new: Any = None, *, file: str = "crd.yaml") -> None:
@@ -169,6 +188,31 @@ def test_a_file_with_a_problem_is_not_converted_in_part(document: str, message: 
     assert (Path("app/a.yaml").read_text(), Path("app/b.yaml").read_bytes()) == (NEW, content)
 
 
+@pytest.mark.safety
+@pytest.mark.parametrize(
+    ("function", "field", "message"),
+    [
+        ("forgets", "note: x", 'spec.note does not survive the conversion to v1 and back: "x" comes back as no value'),
+        ("omits_zeros", "decks: 0", "spec.decks does not survive the conversion to v1 and back: 0 comes back as no"),
+        ("omits_zeros", 'note: ""', "spec.note does not survive"),
+        ("omits_zeros", "heated: false", "false comes back as true"),
+        ("one_way", "note: x", "cannot check for lost values, since converting back to v1beta1 fails: "),
+    ],
+)
+def test_a_value_that_does_not_come_back_is_reported(function: str, field: str, message: str) -> None:
+    write_crd(*[{"decks": {"type": "integer"}}] * 2)
+    Path("app/a.yaml").write_text(text := ferry(f"{{seats: 1, {field}}}"))
+    for flags in ((), ("--in-place",)):
+        code, _, err = convert("app", *flags, function=function)
+        assert (code, message in err) == (1, True), err
+    assert Path("app/a.yaml").read_text() == text
+
+
+def test_a_zero_that_comes_back_as_a_default_is_not_lost() -> None:
+    write_crd(*[{"decks": {"type": "integer", "default": 0}}] * 2)
+    assert convert("-", stdin=ferry("{seats: 1, decks: 0}"), function="omits_zeros")[::2] == (0, "")
+
+
 def test_yaml_that_cannot_be_edited_is_still_printed() -> None:
     write_crd(*[{"any": {"x-kubernetes-preserve-unknown-fields": True}}] * 2)
     code, out, err = convert("-", stdin=ferry("{seats: 1, any: [c:]}"))
@@ -202,19 +246,93 @@ def test_a_forgotten_crd_or_a_wrong_version_is_reported() -> None:
     assert (code, err) == (1, "<stdin>:1: ferries.example.com has the versions v1beta1, v1, not 'v7'\n")
 
 
+def write_overlay(settings: str, patch: str = "", spec: str = "{seats: 1}") -> dict[Path, bytes]:
+    """Write a kustomization that has ``app`` as its base, and return the content of all files."""
+    Path("app/a.yaml").write_text(ferry(spec))
+    Path("app/kustomization.yaml").write_text("resources: [a.yaml]")
+    Path("prod").mkdir()
+    Path("prod/kustomization.yaml").write_text(f"resources: [../app]\n{settings}\n")
+    if patch:
+        Path("prod/p.yaml").write_text(patch)
+    return contents()
+
+
+def contents() -> dict[Path, bytes]:
+    return {path: path.read_bytes() for path in Path().glob("*/*.yaml")}
+
+
+ADD_NOTE = "- {op: add, path: /spec/note, value: x}"
+ONLY_OLD = "selects Ferry.example.com in v1beta1, but not in v1"
+RESHAPED = "may select Ferry.example.com, whose fields change in v1"
+COPY_NAME = "{source: {kind: Ferry}, targets: [{select: {name: a}, fieldPaths: [metadata.name]}]}"
+
+
 @needs_kustomize
-def test_in_place_converts_the_sources_of_a_kustomization() -> None:
-    write_crd(new={"warm": {"type": "boolean", "default": False}})
-    Path("app/a.yaml").write_text(ferry("{seats: 1, heated: false}"))
-    Path("app/patch.yaml").write_text(ferry("{note: x} # a patch"))
-    Path("app/unused.yaml").write_text(ferry("{seats: 2, heated: true}", "b"))
-    Path("app/kustomization.yaml").write_text("{resources: [a.yaml], nameSuffix: -z, patches: [{path: patch.yaml}]}")
-    rendered = list(yaml.safe_load_all(convert("app")[1]))
-    assert {"capacity": 1, "warm": False, "note": "x"} in [obj["spec"] for obj in rendered]
-    assert convert("app", "--in-place")[0] == 0
-    assert list(yaml.safe_load_all(convert("app")[1])) == rendered
-    assert Path("app/patch.yaml").read_text() == ferry("{note: x} # a patch").replace("v1beta1", "v1")
+@pytest.mark.slow
+@pytest.mark.safety
+@pytest.mark.parametrize(
+    ("settings", "patch", "message"),
+    [
+        ("patches: [{path: p.yaml}]", ferry("{note: null}"), f"p.yaml: {ONLY_OLD}"),
+        (f"patches: [{{patch: {json.dumps(ferry('{note: x}'))}}}]", "", f"patches[0].patch: {ONLY_OLD}"),
+        ("patches: [{path: p.yaml, target: {version: v1beta1}}]", ADD_NOTE, f"patches[0].target: {ONLY_OLD}"),
+        ("patches: [{path: p.yaml, target: {kind: Canoe|Fer.*}}]", ADD_NOTE, f"patches[0].target: {RESHAPED}"),
+        ("patches: [{path: p.yaml, target: {name: a}}]", ADD_NOTE, f"patches[0].target: {RESHAPED}"),
+        ("patches: [{path: p.yaml, target: {version: v1, kind: Ferry}}]", ADD_NOTE, "would start to select"),
+        ("replacements: [{path: p.yaml}]", f"[{COPY_NAME}]", f"p.yaml: [0].targets[0].select: {RESHAPED}"),
+    ],
+    ids=["file", "inline", "version", "kind", "name", "new version", "replacement"],
+)
+def test_a_patch_that_the_conversion_affects_stops_every_write(settings: str, patch: str, message: str) -> None:
+    before = write_overlay(settings, patch)
+    code, out, err = convert("app", "prod", "--in-place")
+    assert (code, out, message in err, "by hand in the same commit" in err) == (1, "", True, True), err
+    assert contents() == before
+    assert convert("app/a.yaml", "--in-place")[0] == 0
+
+
+@needs_kustomize
+@pytest.mark.slow
+def test_a_patch_is_not_converted_without_its_base() -> None:
+    before = write_overlay("patches: [{path: p.yaml}]", ferry("{seats: 2}"))
+    assert (convert("prod", "--in-place")[0], contents()) == (1, before)
+
+
+@needs_kustomize
+@pytest.mark.slow
+@pytest.mark.parametrize(("field", "code"), [("note", 0), ("gone", 1)])
+def test_a_patch_by_kind_may_stay_if_only_the_version_changes(field: str, code: int) -> None:
+    flags = {name: {"type": "boolean"} for name in ("heated", "warm")}
+    write_crd(
+        flags | {"capacity": {"type": "integer"}, "gone": {"type": "string"}}, flags | {"seats": {"type": "integer"}}
+    )
+    patch = ADD_NOTE.replace("note", field)
+    write_overlay("patches: [{path: p.yaml, target: {kind: Ferry}}]", patch, "{seats: 1, capacity: 1}")
+    assert convert("app", "prod", "--in-place", function="same")[0] == code
+
+
+@needs_kustomize
+@pytest.mark.slow
+def test_in_place_converts_the_resources_of_a_kustomization() -> None:
+    settings = "patches: [{path: p.yaml, target: {version: v1beta1, kind: Canoe}}]"
+    write_overlay(f"{settings}\nconfigMapGenerator: [{{name: c, files: [logo.png]}}]", ADD_NOTE)
+    Path("prod/logo.png").write_bytes(b"\xff\xfe\x00\xd8\x00")
+    Path("app/unused.yaml").write_text(ferry("{seats: 2}", "b"))
+    Path("app/old-patch.yaml").write_text(unused_patch := ferry("{seats: 3}"))
+    code, _, err = convert("app", "prod", "--in-place")
+    assert (code, "skipped" in err) == (0, True), err
+    assert "capacity: 1" in Path("app/a.yaml").read_text()
     assert "capacity: 2" in Path("app/unused.yaml").read_text()
+    assert Path("app/old-patch.yaml").read_text() == unused_patch
+
+
+def test_a_patch_in_a_flux_kustomization_stops_every_write() -> None:
+    spec = {"path": "./app", "patches": [{"patch": ADD_NOTE, "target": {"kind": "Ferry"}}]}
+    flux = {"apiVersion": "kustomize.toolkit.fluxcd.io/v1", "kind": "Kustomization", "metadata": {"name": "k"}}
+    Path("flux.yaml").write_text(yaml.safe_dump(flux | {"spec": spec}))
+    code, _, err = convert("app", "flux.yaml", "--in-place")
+    assert (code, f"flux.yaml:1: spec.patches[0].target: {RESHAPED}" in err) == (1, True), err
+    assert Path("app/a.yaml").read_text() == OLD
 
 
 @needs_helm
@@ -224,5 +342,8 @@ def test_in_place_reports_the_template_of_a_chart() -> None:
     template = ferry('{seats: 1, note: "{{ .Release.Name }}"}')
     Path("chart/templates/a.yaml").write_text(template)
     code, _, err = convert("chart", "--in-place")
-    assert (code, "chart/templates/a.yaml:1: not converted: --in-place needs a plain" in err) == (1, True), err
+    assert (code, "chart/templates/a.yaml:1: not converted: this is a Helm template; convert it by hand" in err) == (
+        1,
+        True,
+    ), err
     assert Path("chart/templates/a.yaml").read_text() == template

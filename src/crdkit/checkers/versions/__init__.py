@@ -2,7 +2,7 @@
 
 - `tester` (``versions test``) sends generated custom resources through the conversion, and reports what is lost.
 - `convert` (``versions convert``) converts the custom resources in files to another version. `sources` finds
-  their text, and `rewriting` changes it.
+  their text, and `rewriting` changes it. `patches` finds the patches that this would affect.
 - `serve` (``versions serve``) serves a Python function as a conversion webhook.
 - `migration` (``versions migrate-storage``) rewrites the objects of a cluster in the CRD's storage version.
 - `upgrade` (``versions upgrade-v1beta1``) rewrites CRD manifests from ``apiextensions.k8s.io/v1beta1`` to ``v1``.

@@ -1,17 +1,18 @@
 """``crdkit versions convert``: converts custom resources in files to another version, with CRDs from the input.
 
 Each object is pruned and gets its defaults as on a server, since the conversion may rely on that. The result is
-validated, and then loses the defaults again. The fields that either version prunes are reported as lost.
+validated, and then loses the defaults again. A value is reported as lost if either version prunes it, or if it does not
+come back when the result is converted to the original version.
 """
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, deep_equal
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.conversion.converter import Converter, convert_and_prune
@@ -19,6 +20,7 @@ from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.checkers.comparison import Difference, Outcome, compare_resources
 from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD
 from crdkit.checkers.manifests.parse.documents import Document, NoInput
 from crdkit.checkers.manifests.parse.identity import GroupKind, builtin_groups, group_kind, is_crd
@@ -36,8 +38,12 @@ class ConversionResult(NamedTuple):
     problems: Sequence[str] = ()
     notes: Sequence[str] = ()
 
+    def changes_only_version(self, original: JsonObject) -> bool:
+        """Return whether the conversion has succeeded, and has changed nothing but ``apiVersion``."""
+        return not self.problems and deep_equal(original, self.object | {"apiVersion": original["apiVersion"]})
 
-class Target:
+
+class TargetVersion:
     """The ``version`` to convert to, such as ``v1`` or ``example.com/v1``, and the CRDs among some documents.
 
     The constructor raises `NoInput` for an invalid CRD.
@@ -65,14 +71,13 @@ class Target:
 
 async def convert_all(
     documents: Sequence[Document],
-    target: Target,
+    target: TargetVersion,
     *,
     function: ConversionFunction | None,
     services: ServiceResolver,
     allow_remote: bool,
-    patch_files: Collection[str] = (),
 ) -> list[ConversionResult]:
-    """Return a result for each document. Those in ``patch_files`` are parts of objects, and are not validated.
+    """Return a result for each document.
 
     ``function``, if given, stands in for the conversion webhook. Otherwise the webhook is called, as far as
     ``services`` and ``allow_remote`` let a `GuardedCaller`.
@@ -86,8 +91,7 @@ async def convert_all(
         if kind not in converters:
             return _leave(obj, target)
         try:
-            conversion = _Conversion(target.crds[kind], converters[kind], obj, target.version)
-            return await (conversion.patch() if document.file in patch_files else conversion.manifest())
+            return await _Conversion(target.crds[kind], converters[kind], obj, target.version).result()
         except (ConversionFailed, StatusError, ValueError) as error:
             return ConversionResult(obj, [str(error)])
 
@@ -112,7 +116,7 @@ def converter_for(crd: InternalCRD, function: ConversionFunction | None, factory
     return factory.converter(crd.name, crd.stored.conversion, crd.kube)
 
 
-def _leave(obj: JsonObject, target: Target) -> ConversionResult:
+def _leave(obj: JsonObject, target: TargetVersion) -> ConversionResult:
     """Leave an object whose kind does not have the version. Say so if the user has probably meant to convert it."""
     kind = group_kind(obj)
     if target.kinds:
@@ -139,13 +143,8 @@ class _Conversion:
         metadata_of(self._coerced)  # The conversion expects metadata, so this adds an empty mapping if there is none.
         self._unknown = _describe_pruned(self._source.compiled.coerce(self._coerced), self._source)
 
-    async def patch(self) -> ConversionResult:
-        """Convert a part of an object. A default would override the value in the rest of that object."""
-        converted, pruned = await self._convert(self._coerced)
-        return self._result(converted, _describe_pruned(pruned, self._target))
-
-    async def manifest(self) -> ConversionResult:
-        """Convert a whole object, so that it means the same with the defaults of its new version."""
+    async def result(self) -> ConversionResult:
+        """Convert the object, so that it means the same with the defaults of its new version."""
         defaulted: JsonObject = deep_copy(self._coerced)
         self._source.compiled.apply_defaults(defaulted)
         converted, pruned = await self._convert(defaulted)
@@ -161,7 +160,26 @@ class _Conversion:
                 kept = list(remove_defaults(converted, written, schema))
                 pruned = [path for path in pruned if path in lost]
         notes = [f"{path} is now set, since it has no such default in {self._target.name}" for path in kept]
-        return self._result(converted, [*_describe_pruned(pruned, self._target), *errors], notes)
+        problems = [*_describe_pruned(pruned, self._target), *errors] or await self._losses(defaulted, converted)
+        restored = with_blanks(converted, self._original, self._coerced, self._target)
+        return ConversionResult(restored, [*self._unknown, *problems], notes)
+
+    async def _losses(self, defaulted: JsonObject, converted: JsonObject) -> list[str]:
+        """Convert a result back as a server would, and describe each value that does not return."""
+        stored: JsonObject = deep_copy(converted)
+        self._target.compiled.apply_defaults(stored)
+        try:
+            returned, _ = await convert_and_prune(self._converter, stored, self._source)
+        except ConversionFailed as error:
+            return [f"cannot check for lost values, since converting back to {self._source.name} fails: {error}"]
+        self._source.compiled.apply_defaults(returned)
+        # A status that is only a default was not converted.
+        before = {name: value for name, value in defaulted.items() if name != "status" or name in self._original}
+        return [
+            f"{difference.path} does not survive the conversion to {self._target.name} and back: {difference}"
+            for difference in compare_resources(before, returned, self._source.compiled.structural)
+            if _is_loss(difference)
+        ]
 
     async def _convert(self, obj: JsonObject) -> tuple[JsonObject, list[FieldPath]]:
         converted, pruned = await convert_and_prune(self._converter, deep_copy(obj), self._target)
@@ -169,9 +187,12 @@ class _Conversion:
             converted.pop("status", None)  # It is from a default, or from a webhook that writes every struct.
         return converted, pruned
 
-    def _result(self, converted: JsonObject, problems: list[str], notes: Sequence[str] = ()) -> ConversionResult:
-        restored = with_blanks(converted, self._original, self._coerced, self._target)
-        return ConversionResult(restored, [*self._unknown, *problems], notes)
+
+def _is_loss(difference: Difference) -> bool:
+    """Return whether a value of a manifest is lost or changed. Somebody wrote it, so a zero or "" counts too."""
+    if difference.before is ABSENT or (difference.outcome is Outcome.ADDED and isinstance(difference.before, dict)):
+        return False
+    return difference.outcome is not Outcome.EQUIVALENT or difference.before == ""
 
 
 def _describe_pruned(paths: list[FieldPath], version: CRDVersion) -> list[str]:

@@ -1,11 +1,12 @@
 """Finds the text in which ``crdkit versions convert`` changes the objects of its input."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.checkers.manifests.find.files import UNUSED_PATCH
 from crdkit.checkers.manifests.parse import documents
 from crdkit.checkers.manifests.parse.documents import Document, NoInput
 from crdkit.checkers.manifests.render.result import Manifests
@@ -44,20 +45,16 @@ def _is_yaml_of(data: bytes, found: list[Document]) -> bool:
     return not is_json(found[0].source.data) and has_values(data, [document.value for document in found])
 
 
-def writable(manifests: Manifests) -> Iterator[Source]:
-    """Yield the local files of the input as they are written, apart from templates and files that do not parse."""
+def writable(manifests: Manifests, patch_files: Collection[str]) -> Iterator[Source]:
+    """Yield the local files of the input as they are written, apart from templates, patches and malformed files."""
     templates = {document.file for document in documents.objects(manifests.inputs) if document.template}
     for file, cause in manifests.files.items():
-        if file not in templates and (cause is None or cause.reason is Reason.NOT_DEPLOYED):
+        is_manifest = cause is None or (cause.reason is Reason.NOT_DEPLOYED and cause != UNUSED_PATCH)
+        if is_manifest and file not in templates and file not in patch_files:
             data = _read(file)
             inputs = documents.parse_text(data, file)
             if inputs and len(found := list(documents.objects(inputs))) == len(inputs):
                 yield Source(file, data, found)
-
-
-def patch_files(manifests: Manifests) -> set[str]:
-    """Return the files that were used although no object comes from them, like the patches of a kustomization."""
-    return set(manifests.used) - {item.file for item in manifests.inputs}
 
 
 def _read(file: str) -> bytes:

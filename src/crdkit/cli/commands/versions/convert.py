@@ -1,9 +1,10 @@
 """``crdkit versions convert``: convert custom resources to another version."""
 
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, islice
 from pathlib import Path
+from typing import Final
 
 import click
 
@@ -15,13 +16,20 @@ from crdkit.checkers import limits
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.parse.documents import Document, DocumentError, parsed
 from crdkit.checkers.manifests.parse.identity import group_kind, is_crd
-from crdkit.checkers.versions import sources
-from crdkit.checkers.versions.convert import ConversionResult, Target, convert_all
+from crdkit.checkers.manifests.render.tree import Tree
+from crdkit.checkers.versions import patches, sources
+from crdkit.checkers.versions.convert import ConversionResult, TargetVersion, convert_all
 from crdkit.checkers.versions.rewriting.files import rewrite
 from crdkit.checkers.versions.sources import Source
 from crdkit.cli import conversion, inputs, options, reporting, rewritten_files
 
 type _Converted = list[tuple[Source, list[ConversionResult]]]
+type _Convert = Callable[[Sequence[Document]], list[ConversionResult]]
+
+_PATCH_ADVICE: Final = (
+    "crdkit: no file was changed, since crdkit does not convert patches. Convert the resources by naming their files "
+    "instead of their directories, and edit the places above by hand in the same commit."
+)
 
 
 @click.command(
@@ -52,26 +60,34 @@ def convert(
     """Convert custom resources to another version of their CRD, and print them as YAML or rewrite their files.
 
     Comments and other objects are kept, and no default is added. With --in-place, a file with a problem stays as it is.
+    Patches are never converted, and no file is written if the effect of one could change.
 
     Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
     Include the CRDs; they are not printed. A CRD's conversion webhook is called unless --using is given.
     Its Service needs --service-resolver, and its URL needs --allow-remote.
 
-    Exits with 0 on success, 1 if an object could not be converted, loses fields or is invalid afterwards, and 2 if
+    Exits with 0 on success, 1 if an object could not be converted, loses values or is invalid afterwards, and 2 if
     the input could not be read or a file could not be written.
     """
     with reporting.progress() as progress:
         manifests = inputs.load(paths, reading, progress)
-    reporting.warn_about(manifests, includes_patches=not in_place)
-    found = list(parsed(manifests.distinct()))
-    target = Target(version, found, kube_version)
-    texts = list(sources.writable(manifests) if in_place else sources.printable(found))
+        found = list(parsed(manifests.distinct()))
+        settings = patches.Patches(set(), [])
+        if in_place:
+            local = [path for path in paths if Path(path).exists()]
+            settings = patches.find(Tree(local, reading, None, progress, Path()), found)
+    reporting.warn_about(manifests)
+    target = TargetVersion(version, found, kube_version)
+    texts = list(sources.writable(manifests, settings.files) if in_place else sources.printable(found))
     documents = [document for source in texts for document in source.documents]
-    patches = sources.patch_files(manifests) if in_place else ()
-    conversions = convert_all(
-        documents, target, function=function, services=services, allow_remote=reading.allow_remote, patch_files=patches
-    )
-    results = limits.run_interruptibly(conversions)
+
+    def run(objects: Sequence[Document]) -> list[ConversionResult]:
+        return limits.run_interruptibly(
+            convert_all(objects, target, function=function, services=services, allow_remote=reading.allow_remote)
+        )
+
+    _check_patches(settings.selectors, target, [*documents, *found], run)
+    results = run(documents)
     remaining = iter(results)
     converted = [(source, list(islice(remaining, len(source.documents)))) for source in texts]
     has_problems = _report(documents, results)
@@ -84,6 +100,25 @@ def convert(
     else:
         _print(converted)
     sys.exit(1 if has_problems else 0)
+
+
+def _check_patches(
+    selectors: Sequence[patches.Selector], target: TargetVersion, documents: Sequence[Document], run: _Convert
+) -> None:
+    """Exit if the effect of a patch may change.
+
+    ``documents`` has the rendered objects besides the written ones, since only those show the fields that patches add.
+    """
+    if not selectors:
+        return
+    old = [document for document in documents if target.needs_conversion(document.value)]
+    pairs = zip((document.value for document in old), run(old), strict=True)
+    reshaped = {group_kind(obj) for obj, result in pairs if not result.changes_only_version(obj)}
+    converted = {group_kind(document.value) for document in old}
+    if messages := list(patches.conflicts(selectors, target, converted=converted, reshaped=reshaped)):
+        for message in (*dict.fromkeys(messages), _PATCH_ADVICE):
+            reporting.warn(message)
+        sys.exit(1)
 
 
 def _report(documents: Sequence[Document], results: Sequence[ConversionResult]) -> bool:
@@ -109,16 +144,18 @@ def _print(converted: _Converted) -> None:
         is_first = False
 
 
-def _unwritable(found: Sequence[Document], texts: Sequence[Source], target: Target) -> Iterator[str]:
+def _unwritable(found: Sequence[Document], texts: Sequence[Source], target: TargetVersion) -> Iterator[str]:
     """Yield a message for each object that needs a conversion, but is in none of the files that can be rewritten."""
     files = {source.file for source in texts if any(target.needs_conversion(item.value) for item in source.documents)}
     for document in found:
         if target.needs_conversion(document.value) and document.file not in files:
             reason = "--in-place needs a plain manifest in UTF-8, in a local file among the PATHs"
+            if document.template:
+                reason = "this is a Helm template; convert it by hand"
             yield f"{document.file}:{document.line()}: not converted: {reason}"
 
 
-def _write(converted: _Converted, target: Target, paths: Sequence[str]) -> Iterator[str]:
+def _write(converted: _Converted, target: TargetVersion, paths: Sequence[str]) -> Iterator[str]:
     """Rewrite each file that has an object in another version, or yield a message if it has a problem."""
     for source, results in converted:
         if not any(target.needs_conversion(document.value) for document in source.documents):
