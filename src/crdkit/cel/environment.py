@@ -7,7 +7,6 @@ from typing import Final
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.cel import stdlib
 from crdkit.cel.ast import Node, free_identifiers
 from crdkit.cel.checker.checker import Checked, Declarations, check
 from crdkit.cel.checker.cost_estimator import SizeHints, estimate
@@ -20,6 +19,7 @@ from crdkit.cel.libraries import libraries
 from crdkit.cel.macros import Macro
 from crdkit.cel.parser.parser import parse
 from crdkit.cel.source import NO_LOCATION, Issue
+from crdkit.cel.stdlib import arithmetic, comparisons, containers, conversions, logic, optionals, strings, time
 from crdkit.cel.types import DYN, NULL, PRIMITIVES, TYPE, Kind, NoTypes, Type, TypeProvider, list_of, map_of
 
 _TYPE_NAMES: Final = {
@@ -82,7 +82,8 @@ class Environment:
         self._functions: dict[str, Function] = {}
         self._macros: dict[tuple[str, int, bool], Macro] = {}
         self._types: dict[str, Type] = dict(_TYPE_NAMES)
-        for library in (*stdlib.LIBRARIES, *libraries):
+        standard = (logic, comparisons, arithmetic, containers, conversions, strings, time, optionals)
+        for library in (*(module.LIBRARY for module in standard), *libraries):
             self._add(library)
 
     def _add(self, library: Library) -> None:

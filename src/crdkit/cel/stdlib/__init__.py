@@ -1,7 +1,4 @@
-"""The CEL standard library, and the optional type."""
+"""The CEL standard library, and the optional type.
 
-from crdkit.cel.stdlib import arithmetic, comparisons, containers, conversions, logic, optionals, strings, time
-
-LIBRARIES = tuple(
-    module.LIBRARY for module in (logic, comparisons, arithmetic, containers, conversions, strings, time, optionals)
-)
+This file imports no module of the package: two threads that import the package and such a module would deadlock.
+"""
