@@ -105,6 +105,8 @@ def _migrate(cluster: Cluster, users: Sequence[User], results: dict[History, Res
             history.is_faulty = False
             if "nothing was written" in report:
                 status, report = _crdkit(cluster, *command)
+            else:  # The values at the end cannot show a forgotten zero if the correct webhook omits it too.
+                results[history].lost.append("the migration has accepted the faulty webhook")
         return status, report
 
     def finish(history: History) -> None:
