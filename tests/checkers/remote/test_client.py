@@ -124,7 +124,7 @@ def test_discovery_of_a_server_that_emulates_a_release_and_lists_each_group_alon
         "1.34",
         {"metrics.k8s.io/v1beta1"},
     )
-    assert found.kinds == {("v1", "Namespace"): ("namespaces", False, True, {"Namespace"})}
+    assert found.kinds == {("v1", "Namespace"): ("namespaces", False, ["get"], {"Namespace"})}
 
 
 def test_discovery_rejects_another_sort_of_server(mock):
