@@ -74,7 +74,7 @@ def test_serve_and_storage() -> None:
 
 
 def test_run_and_migrate_storage() -> None:
-    command = [sys.executable, "-m", "crdkit", "versions", "migrate-storage", "kites.example.com"]
+    command = [sys.executable, "-m", "crdkit", "versions", "migrate-storage", "kites.example.com", "--save-dir=saved"]
     assert "kites.example.com" in output_of("run", "old.yaml", "valid.yaml", "--", *command)
 
 

@@ -293,7 +293,8 @@ def test_one_way_move_between_fields_of_both_versions_is_reported(apps: Apps, va
     apps.function = replace_legacy
     apps.schemas["v2"] = {"spec": struct(same=STRING | {"default": "default"}, legacy=STRING)}
     apps.release("v2", v1=is_served, v2=True)
-    apps.assert_blocked('default/a: cannot find spec.legacy of field manager "deployer"')
+    lost_manager = 'cannot find spec.legacy of field manager "deployer"'
+    apps.assert_blocked(f"default/a: {'spec.legacy would be lost' if is_served else lost_manager}")
 
 
 def omit_zero_values(obj: Json, api_version: str) -> Json:
