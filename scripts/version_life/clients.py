@@ -1,4 +1,4 @@
-"""What people have around a CRD. Each client serves all histories at once, which shares the waits and the programs."""
+"""The usual clients of a CRD. Each serves all histories at once, which shares the waits and the programs."""
 
 import json
 import os
@@ -120,7 +120,7 @@ class ClientSideApply(User):
 
 
 class ServerSideApply(ClientSideApply):
-    """The same with ``--server-side``."""
+    """``kubectl apply --server-side`` must remove a renamed field, and add it again."""
 
     @override
     def deploy(self, more: Json) -> None:
@@ -128,7 +128,7 @@ class ServerSideApply(ClientSideApply):
 
 
 class HelmRelease(ClientSideApply):
-    """The same with one chart for all histories."""
+    """``helm upgrade`` must remove a renamed field, and add it again. One chart has the Pools of all histories."""
 
     @override
     def deploy(self, more: Json) -> None:
@@ -239,7 +239,7 @@ class AdmissionWebhook(User):
 
 
 class AdmissionPolicy(AdmissionWebhook):
-    """The same as a policy."""
+    """A ValidatingAdmissionPolicy must reject a Pool with its label."""
 
     kind = "ValidatingAdmissionPolicy"
     label = "policy"

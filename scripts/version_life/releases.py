@@ -29,7 +29,7 @@ _CONTROLLERS: Final = (
 
 @dataclass
 class Result:
-    """What has gone wrong in a history."""
+    """The problems that a history has shown."""
 
     lost: list[str] = field(default_factory=list)
     broken: list[str] = field(default_factory=list)

@@ -48,7 +48,7 @@ class Target:
 
 
 class Action(enum.Enum):
-    """What ``migrate-storage`` does about a place that names an old version."""
+    """The action of ``migrate-storage`` for a place that names an old version."""
 
     REPAIR = enum.auto()
     REPORT = enum.auto()
@@ -73,7 +73,7 @@ class Place(NamedTuple):
     """Yields the versions that an object names in this place."""
     action: Action
     effect: str
-    """What happens without the version."""
+    """The consequence of removing the version, as a part of a message."""
     remedy: str
 
     def old_versions(self, obj: JsonObject, target: Target) -> list[str]:

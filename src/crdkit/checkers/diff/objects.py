@@ -14,7 +14,6 @@ from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.trace.secrets import redactor_for_manifests
 from crdkit.checkers.comparison import compare, removed_fields, show
 from crdkit.checkers.dependents.places import MANAGED_FIELDS, PLACES, Action, Target
-from crdkit.checkers.dependents.survey import survey
 from crdkit.checkers.diff.revisions import Revision, compared_names
 from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -145,6 +144,8 @@ def _fetch(source: str, crds: list[InternalCRD], new: Revision) -> Iterator[Docu
 
 def _add_dependents(report: ObjectReport, source: str, crds: list[InternalCRD], new: Revision) -> None:
     """Add the objects of a cluster that depend on a version which the new CRDs remove or no longer serve."""
+    from crdkit.checkers.dependents.survey import survey  # noqa: PLC0415 (most runs read only files)
+
     targets = []
     for crd in crds:
         if crd.name in new.documents:
@@ -203,9 +204,8 @@ def _check(document: Document, old: InternalCRD, new: InternalCRD | None) -> Aff
     # nullable. The server reports neither as an unknown field.
     dropped = removed_fields(before[-1].object, after[-1].object)
     pruned = sorted(map(format_path, {*after[0].unknown_paths, *dropped}))
-    named = MANAGED_FIELDS.old_versions(
-        document.value, Target(old.stored.raw, [each.name for each in new.stored.versions])
-    )
+    remaining = [version.name for version in new.stored.versions]
+    named = MANAGED_FIELDS.old_versions(document.value, Target(old.stored.raw, remaining))
     stale = [version for version in named if old.stored.version(version)]
     unconverted = _unconverted_versions(document.value, old, new)
     defaulted = _new_defaults(stored, old, new)

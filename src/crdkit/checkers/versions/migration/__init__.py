@@ -7,16 +7,16 @@ neither the CRD's ``spec`` nor its webhook. The command runs these stages:
    webhook about the fields that have zeros, and `added_values` about those that gain a value. `watch_cache` then makes
    the server forget its earlier conversions.
 2. `save` writes the objects to a file.
-3. `write` patches each object, which stores it again. The patch has the managedFields from `entry_conversion`, and the
+3. `write` patches each object, which stores it again. The patch has the managedFields from `managers`, and the
    annotation from `last_applied`.
 4. `repair` moves the ownerReferences of the children.
 5. *Verify* looks for what still depends on an old version, with the table of `crdkit.checkers.dependents`.
 6. `trim` removes the old versions from the CRD's ``status.storedVersions``.
 
-Without a webhook, the paths in managedFields usually stay the same; `merge_types` finds the exceptions. If they may
-differ, `object_fields` lists the fields of the object, and `probes` changes each field in a dry run to see which old
-fields change with it. `sources` removes the side effects from these observations, and `ownership` gives each field to
-the managers of its sources.
+Without a webhook, the paths in managedFields usually stay the same; `managers.merge_types` finds the exceptions. If
+they may differ, `object_fields` lists the fields of the object, and `probes` changes each field in a dry run to see
+which old fields change with it. `managers.sources` removes the side effects from these observations, and
+`managers.ownership` gives each field to the managers of its sources.
 
 The modules use these terms:
 

@@ -13,8 +13,8 @@ from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.checkers.comparison import Difference, compare_resources, is_empty_or_zero, means_the_same, show
 from crdkit.checkers.samples.scalars import other_values
 from crdkit.checkers.versions.migration import crds
-from crdkit.checkers.versions.migration.entry_conversion import EntryConverter
 from crdkit.checkers.versions.migration.lost_values import DryRun, with_defaults
+from crdkit.checkers.versions.migration.managers.entry_conversion import EntryConverter
 from crdkit.checkers.versions.migration.objects import CustomResources
 from crdkit.checkers.versions.migration.probes import affected_fields, try_patch
 

@@ -22,7 +22,7 @@ from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.migration.probes import try_create, try_patch
 
 _PARSED_STRINGS: Final = ("1Gi", "example.com:80", "10%", "a=b", "a,b", "0 1 * * *", "true", '{"a":"b"}')
-"""What a webhook may expect in a string whose schema does not say, beyond the usual samples."""
+"""Further strings to try, since a webhook may parse a field whose schema has no format or pattern."""
 _MAX_VALUES: Final = 30
 """The number of values to try for a field. Each costs a request, and all are needed only if it is not carried."""
 

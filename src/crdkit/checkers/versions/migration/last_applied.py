@@ -22,8 +22,8 @@ from crdkit.checkers.comparison import is_empty_or_zero
 from crdkit.checkers.dependents.places import annotation_content
 from crdkit.checkers.samples.scalars import other_values
 from crdkit.checkers.versions.migration import crds
-from crdkit.checkers.versions.migration.entry_conversion import Conversion, EntryConverter
 from crdkit.checkers.versions.migration.managed_fields import version_name
+from crdkit.checkers.versions.migration.managers.entry_conversion import Conversion, EntryConverter
 from crdkit.checkers.versions.migration.object_fields import Field
 from crdkit.checkers.versions.migration.objects import CustomResources
 from crdkit.checkers.versions.migration.probes import affected_fields

@@ -18,7 +18,7 @@ from crdkit.checkers.report.formats import counted
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.versions.migration import crds, save, trim
 from crdkit.checkers.versions.migration.crds import ObjectReference
-from crdkit.checkers.versions.migration.entry_conversion import EntryConverter
+from crdkit.checkers.versions.migration.managers.entry_conversion import EntryConverter
 from crdkit.checkers.versions.migration.objects import CustomResources
 from crdkit.checkers.versions.migration.qualify import Qualifier
 from crdkit.checkers.versions.migration.repair import Repairer
@@ -120,7 +120,8 @@ class Migration:
             if dependent.place is LAST_APPLIED:
                 self._announce_repair(dependent)
         self.repair(found, written, dry_run=True)
-        self._report_dependents([each for each in dependents if each.place.action is not Action.REPAIR], found)
+        unrepairable = [dependent for dependent in dependents if dependent.place.action is not Action.REPAIR]
+        self._report_dependents(unrepairable, found)
         return not (self._blocking(dependents) or (self._references and crds.needs_migration(self._crd)))
 
     def save_and_write(self, directory: Path) -> bool:
@@ -169,8 +170,9 @@ class Migration:
 
     def verify(self, found: Survey) -> bool:
         """Report what still depends on an old version, and return whether the migration may finish."""
-        # The objects that could not be written have been reported.
-        dependents = [each for each in self._own(found) if not (self._result.failures and each.place is MANAGED_FIELDS)]
+        dependents = self._own(found)
+        if self._result.failures:  # The objects that could not be written have been reported.
+            dependents = [dependent for dependent in dependents if dependent.place is not MANAGED_FIELDS]
         self._report_dependents(dependents, found)
         blocking = self._blocking(dependents)
         if blocking:

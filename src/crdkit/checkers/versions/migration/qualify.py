@@ -18,8 +18,8 @@ from crdkit.checkers.versions.migration import crds, lost_values
 from crdkit.checkers.versions.migration.added_values import AddedValues
 from crdkit.checkers.versions.migration.carried_fields import FieldQuestion, fields_with_values, has_value_in
 from crdkit.checkers.versions.migration.crds import ObjectReference
-from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter
 from crdkit.checkers.versions.migration.lost_values import Doubt, DryRun, Problem, with_defaults
+from crdkit.checkers.versions.migration.managers.entry_conversion import UNDETERMINED, EntryConverter
 from crdkit.checkers.versions.migration.objects import CustomResources, Listed, explain
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, REJECTED_CONTENT
 from crdkit.checkers.versions.migration.watch_cache import restart_watch_cache
@@ -39,7 +39,7 @@ class _Example(NamedTuple):
 
 @record(frozen=False)
 class _Observation:
-    """What the dry runs of one object have shown."""
+    """The results of the dry runs of one object."""
 
     problems: list[Problem] = field(default_factory=list)
     doubts: list[tuple[Doubt, _Example]] = field(default_factory=list)
@@ -60,6 +60,7 @@ class Qualification:
     webhook_errors: list[str] = field(default_factory=list)
     """For each object that needs a conversion, why the webhook may be down, or "" if it has responded."""
     first: dict[Problem, Problem] = field(default_factory=dict)
+    """The first problem of each sort, by that problem without its detail."""
 
     def add(self, problem: Problem, names: Iterable[str]) -> None:
         """Record a problem of some objects."""
@@ -90,7 +91,9 @@ class Qualifier:
         """
         resources, errors = self._resources, result.webhook_errors
         is_unserved = bool(crds.predict_losses(resources.crd))
-        if not (self._uses_webhook and (errors or is_unserved)) or (not force and (result.has_errors or is_unserved)):
+        has_converted_copies = self._uses_webhook and (errors or is_unserved)
+        is_stopped = not force and (result.has_errors or is_unserved)
+        if is_stopped or not has_converted_copies:
             return ""
         if errors and all(errors):
             return errors[0]

@@ -21,9 +21,9 @@ from crdkit.checkers.dependents.places import LAST_APPLIED
 from crdkit.checkers.remote.client import ApiError
 from crdkit.checkers.versions.migration import crds
 from crdkit.checkers.versions.migration.crds import ObjectReference, reference_to
-from crdkit.checkers.versions.migration.entry_conversion import EntryConverter
 from crdkit.checkers.versions.migration.last_applied import ManifestConverter
 from crdkit.checkers.versions.migration.managed_fields import ATTEMPTS, patch_as_manager
+from crdkit.checkers.versions.migration.managers.entry_conversion import EntryConverter
 from crdkit.checkers.versions.migration.objects import CustomResources, Listed, explain
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
 
@@ -45,7 +45,7 @@ class WriteResult:
     converted: int = 0
     """The number of objects whose managedFields named an old version, and no longer do."""
     manifests: int = 0
-    """The same for the last-applied annotation."""
+    """The number of objects whose last-applied annotation was converted."""
 
 
 class Writer:
@@ -75,7 +75,8 @@ class Writer:
         tried: set[str] = set()
         for _ in range(_PASSES):
             unsaved = save(references) if references else {}
-            missed = self._write_all([each for each in references if each.uid not in unsaved], result, advance)
+            saved = [reference for reference in references if reference.uid not in unsaved]
+            missed = self._write_all(saved, result, advance)
             missed |= unsaved
             tried.update(reference.uid for reference in references)
             try:

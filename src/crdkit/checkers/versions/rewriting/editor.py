@@ -21,7 +21,7 @@ from crdkit.checkers.versions.rewriting.nodes import Entry, Layout, Node
 
 
 class _Change(NamedTuple):
-    """What becomes of one field or item. A new one has no ``entry``, and ``new`` is `ABSENT` for a removed one."""
+    """The edit of one field or item. A new one has no ``entry``, and ``new`` is `ABSENT` for a removed one."""
 
     entry: Entry | None
     key: str | int

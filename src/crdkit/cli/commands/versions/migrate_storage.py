@@ -72,7 +72,10 @@ def migrate_storage(
             migrations = [Migration(client, crd, output, force=force) for crd in crds.find_crds(client, names)]
             if not migrations:
                 reporting.echo("nothing to migrate")
-            risks = {each: each.qualify(dry_run=dry_run) for each in migrations if each.wait_until_served()}
+            risks = {}
+            for migration in migrations:
+                if migration.wait_until_served():
+                    risks[migration] = migration.qualify(dry_run=dry_run)
             if directory is None:
                 finished = _preview(client, risks)
             else:

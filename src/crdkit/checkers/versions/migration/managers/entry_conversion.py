@@ -37,9 +37,10 @@ from crdkit.checkers.versions.migration.managed_fields import (
     replace_entries,
     version_name,
 )
-from crdkit.checkers.versions.migration.merge_types import fits_merge_types, merge_types_differ
+from crdkit.checkers.versions.migration.managers.merge_types import fits_merge_types, merge_types_differ
+from crdkit.checkers.versions.migration.managers.ownership import Ownership, resolve_ownership
+from crdkit.checkers.versions.migration.managers.sources import Observations, OldFields, SourcesByPath
 from crdkit.checkers.versions.migration.object_fields import Field, list_fields, unmanaged_values
-from crdkit.checkers.versions.migration.ownership import Ownership, resolve_ownership
 from crdkit.checkers.versions.migration.probes import (
     FIELD_MANAGER,
     REJECTED_CONTENT,
@@ -47,7 +48,6 @@ from crdkit.checkers.versions.migration.probes import (
     SourceField,
     apply_configuration,
 )
-from crdkit.checkers.versions.migration.sources import Observations, OldFields, SourcesByPath
 
 UNDETERMINED: Final = "cannot determine the field managers"
 """The beginning of each message about an object whose new field managers could not be worked out."""

@@ -17,6 +17,7 @@ from crdkit.apiserver.managedfields.entries import APPLY, ManagerId
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
 from crdkit.checkers.comparison import is_empty_or_zero
+from crdkit.checkers.versions.migration.managers.sources import Observations, OldFields, SourcesByPath, find_sources
 from crdkit.checkers.versions.migration.object_fields import (
     Field,
     contains,
@@ -25,7 +26,6 @@ from crdkit.checkers.versions.migration.object_fields import (
     is_item_or_key,
 )
 from crdkit.checkers.versions.migration.probes import SourceField
-from crdkit.checkers.versions.migration.sources import Observations, OldFields, SourcesByPath, find_sources
 
 
 @record
