@@ -7,13 +7,15 @@ from typing import Final
 
 @dataclass(frozen=True)
 class Area:
-    """A directory of cases that share one server."""
+    """A directory of cases, which share one server unless ``has_own_servers`` is set."""
 
     covers: str
     flags: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """The further flags of both kube-apiserver and crdkit, by the first version that takes them."""
     controllers: tuple[str, ...] = ()
     """The controllers that kube-controller-manager runs. Without any, it is not started."""
+    has_own_servers: bool = False
+    """Whether each case starts a server with its own flags. For crdkit, that is the stand-in for kube-apiserver."""
 
     def flags_for(self, kube: str) -> tuple[str, ...]:
         """Return the server's flags for a version such as ``1.37``."""
@@ -81,4 +83,5 @@ AREAS: Final = {
         {"1.33": ("--enable-admission-plugins=OwnerReferencesPermissionEnforcement",)},
         (*_BASIC_CONTROLLERS, "validatingadmissionpolicy-status-controller"),
     ),
+    "flags": Area("kube-apiserver's flags and configuration files", has_own_servers=True),
 }

@@ -52,7 +52,7 @@ class Case:
 
     def applies_to(self, kube: str) -> bool:
         """Return whether a Kubernetes version has the API that the case is about."""
-        return kube >= self.spec.get("since", "")
+        return self.spec.get("since", "") <= kube < self.spec.get("before", "2")
 
     def nearest_recording(self, kube: str) -> list[Result]:
         """Return the results of a Kubernetes version, or else of the nearest one. A new case has none."""
@@ -81,7 +81,7 @@ def _load_topic(topic: Path) -> list[Case]:
     document = yaml.load(topic.read_bytes(), yaml.CSafeLoader)
     specs = document.pop("cases")
     since = {"since": document["since"]} if "since" in document else {}
-    return [Case(topic, since | spec, recordings.get(spec["name"], {})) for spec in specs]
+    return [Case(topic, {"steps": [], **since, **spec}, recordings.get(spec["name"], {})) for spec in specs]
 
 
 @cache

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from scripts.compat import bootstrap_objects, releases
+from scripts.compat import bootstrap_objects, own_servers, releases
 from scripts.compat.areas import AREAS
 from scripts.compat.case_files import CASES, Case, load_cases, save_recordings
 from scripts.compat.comparison import Result, first_mismatch
@@ -91,6 +91,8 @@ def _run(release: str, cases: Sequence[Case], pace: Pace) -> dict[Case, list[Res
     if not run.kubectl and any(case.uses_kubectl for case in cases):
         sys.exit(f"kubectl {run.kubectl_version} is not on the PATH; make tools installs it into .tools/bin")
     area = AREAS[run.area]
+    if area.has_own_servers:
+        return own_servers.run_on_real_servers(release, cases, pace.settle)
     flags = area.flags_for(run.kube)
     with control_plane(release, *flags) as plane:
         if area.controllers:

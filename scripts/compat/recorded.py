@@ -11,9 +11,10 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED
-from scripts.compat import releases
-from scripts.compat.areas import AREAS
+from scripts.compat import own_servers, releases
+from scripts.compat.areas import AREAS, Area
 from scripts.compat.case_files import CASES, Case, Recordings, kubectl_keys, load_cases, recordings_by_key
+from scripts.compat.comparison import Result
 from scripts.compat.known_failures import known_failures
 from scripts.compat.replay import print_mismatch
 from scripts.compat.runner import Target, run_cases
@@ -92,7 +93,7 @@ def tested_cases(run: Run) -> set[str]:
 
 def sample() -> list[Case]:
     """Return some of the default version's cases of each topic. They never wait, and suit the server of ``basics``."""
-    areas = [name for name, area in AREAS.items() if not area.flags and not area.controllers and name != "bootstrap"]
+    areas = [name for name, area in AREAS.items() if area == Area(area.covers) and name != "bootstrap"]
     cases = [
         case
         for case in load_cases(CASES, ",".join(areas))
@@ -111,6 +112,20 @@ def replay(run: Run, keys: Collection[str]) -> dict[str, bool]:
 
 def replay_loaded(run: Run, cases: Sequence[Case]) -> dict[str, bool]:
     """Do what `replay` does, with cases of any areas that the server of ``run`` suits."""
+    if AREAS[run.area].has_own_servers:
+        results = own_servers.run_on_stand_ins(run.release, cases)
+    else:
+        results = _run_on_one_server(run, cases)
+    matches = {}
+    for case, actual in results.items():
+        mismatch = case.mismatch(run.kube, actual)
+        if mismatch and case.key not in known_failures(run.kube):
+            print_mismatch(case, mismatch)
+        matches[case.key] = not mismatch
+    return matches
+
+
+def _run_on_one_server(run: Run, cases: Sequence[Case]) -> dict[Case, list[Result]]:
     options = ["--memory", "--kube-version", run.release, "--token-file", str(TOKENS)]
     area = AREAS[run.area]
     options.append("--no-publish-root-ca" if area.controllers else "--no-controllers")
@@ -119,14 +134,7 @@ def replay_loaded(run: Run, cases: Sequence[Case]) -> dict[str, bool]:
         # The sleeps in that area wait for kube-apiserver to publish a CRD in discovery and OpenAPI. crdkit needs none.
         sleeps = run.area != "kubectl"
         target = Target(server.url, ADMIN_TOKEN, server.kubeconfig, kubectl=str(run.kubectl or ""), sleeps=sleeps)
-        results = run_cases(target, cases)
-    matches = {}
-    for case, actual in results.items():
-        mismatch = case.mismatch(run.kube, actual)
-        if mismatch and case.key not in known_failures(run.kube):
-            print_mismatch(case, mismatch)
-        matches[case.key] = not mismatch
-    return matches
+        return run_cases(target, cases)
 
 
 @cache

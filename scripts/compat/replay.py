@@ -1,7 +1,7 @@
 """Replay recorded cases against an API server and compare its responses with kube-apiserver's.
 
 Each file cases/AREA/TOPIC.yaml has a list of `cases`, each with a `name` and `steps`. The recorded results are in
-TOPIC.expect.json, by Kubernetes version. There are four types of step:
+TOPIC.expect.json, by Kubernetes version. There are these types of step:
 
   - do: POST /api/v1/namespaces?dryRun=All
     body: {...}                            # sent as JSON; `raw: STRING` is sent verbatim
@@ -22,12 +22,25 @@ TOPIC.expect.json, by Kubernetes version. There are four types of step:
     stdin: STRING
     ignore: [stderr]                       # do not compare `exit`, `stdout` or `stderr`
   - sleep: 0.5
+  - jwt: {iss: "${WEBHOOK}/issuer/a"}      # define ${JWT} as a token with these claims; see issuer.py
+    sign: {algorithm: ES256}
+  - claims: ${token}                       # compare a token's lifetime and audiences
+  - write: {a.yaml: CONTENT}               # replace files in ${DIR}
 
 ${ID} is a unique eight-character string for each run of a case, so that cases can run concurrently. A case that affects
 the whole cluster needs `alone: true`. managedFields are compared only in the area `apply` and in cases with
 `managedFields: true`. Descriptions are compared only if the case sent them. A case or a file with `since: "1.35"` is
-not recorded for older versions.
-See webhooks.py for ${WEBHOOK}, ${CA_BUNDLE} and ${OTHER_CA}.
+not recorded for older versions, and a case with `before: "1.35"` only for those.
+See webhooks.py for ${WEBHOOK} and the other variables.
+
+In the area `flags`, each case starts a server of its own, so only `python -m scripts.compat` replays it. Its first
+result says whether the server has started:
+
+    server:
+      flags: ["--token-auth-file=${DIR}/a.csv"]  # these follow the default flags in control_plane/processes.py
+      without: [--token-auth-file]         # default flags to leave out
+      files: {a.csv: CONTENT}              # files in ${DIR}; anything but a string is written as JSON
+      error: REGEX                         # if the server exits, the part of its output that is compared
 """
 
 import argparse
@@ -64,7 +77,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
 
 def print_mismatch(case: Case, mismatch: Mismatch, labels: tuple[str, str] = SERVER_LABELS) -> None:
     """Print the step of a case at which two results differ, and their difference."""
-    steps = case.spec["steps"]
+    steps = [{"do": "start the server"}] * ("server" in case.spec) + case.spec["steps"]
     step = steps[mismatch.index] if mismatch.index < len(steps) else {}
     print(f"--- {case.key}: step {mismatch.index + 1} {step.get('do') or step.get('watch') or step.get('kubectl')}")
     for line in mismatch.diff(labels)[:MAX_DIFF_LINES]:
@@ -92,7 +105,7 @@ def main(arguments: list[str]) -> int:
     """Replay the selected cases. Return 1 if any differs from its recording."""
     options = parse_arguments(arguments)
     target = Target(options.server, options.token, options.kubeconfig, options.settle)
-    cases = list(load_cases(options.cases, options.area, options.only))
+    cases = [case for case in load_cases(options.cases, options.area, options.only) if "server" not in case.spec]
     if not cases:
         sys.exit("no cases match --cases, --area and --only")
     if not options.kubeconfig and any("kubectl" in step for case in cases for step in case.spec["steps"]):

@@ -9,14 +9,18 @@ import subprocess
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
 from functools import cached_property
+from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
+import jwt
+
+from scripts.compat import issuer
 from scripts.compat.case_files import Case, substitute, value_at
 from scripts.compat.comparison import Normalizer, Result, redact
 from scripts.compat.webhooks import WebhookServer
@@ -74,7 +78,7 @@ def run_cases(target: Target, cases: Sequence[Case], jobs: int = 4) -> dict[Case
             local.client = clients.enter_context(closing(Client(target.url, target.token)))
 
         def run(case: Case) -> tuple[Case, list[Result]]:
-            return case, _CaseRun(target, case, webhooks, local.client).run()
+            return case, CaseRun(target, case, webhooks, local.client).run()
 
         for workers in dict.fromkeys((jobs, jobs * WAITING_PER_JOB, 1)):
             pool = ThreadPoolExecutor(workers, initializer=connect)
@@ -87,7 +91,7 @@ def run_cases(target: Target, cases: Sequence[Case], jobs: int = 4) -> dict[Case
     return results
 
 
-class _CaseRun:
+class CaseRun:
     """One run of a case, with its variables and the objects to delete afterwards."""
 
     def __init__(self, target: Target, case: Case, webhooks: WebhookServer, client: Client) -> None:
@@ -117,6 +121,14 @@ class _CaseRun:
     def _run_step(self, step: Step) -> Result:
         if "sleep" in step:
             time.sleep(step["sleep"] if self._target.sleeps else 0)
+            return {}
+        if "jwt" in step:
+            self._variables["JWT"] = issuer.sign(step["jwt"], **step.get("sign", {}))
+            return {}
+        if "claims" in step:
+            return _lifetime(jwt.decode(step["claims"], options={"verify_signature": False}))
+        if "write" in step:
+            write_files(Path(self._variables["DIR"]), step["write"])
             return {}
         if "kubectl" in step:
             return self._run_kubectl(step)
@@ -206,6 +218,18 @@ class _CaseRun:
         if names := step.get("headersShown"):
             result["headers"] = {name: response.headers.get(name) for name in names}
         return result
+
+
+def write_files(directory: Path, files: Mapping[str, Any]) -> None:
+    """Write files by their names. Any content but a string is written as JSON."""
+    for name, content in files.items():
+        (directory / name).write_text(content if isinstance(content, str) else json.dumps(content), encoding="utf-8")
+
+
+def _lifetime(claims: Mapping[str, Any]) -> Result:
+    warn_after = claims["kubernetes.io"].get("warnafter")
+    issued = claims["iat"]
+    return {"aud": claims["aud"], "seconds": claims["exp"] - issued, "warnAfter": warn_after and warn_after - issued}
 
 
 def _longer_timeout(seconds: re.Match[str]) -> str:

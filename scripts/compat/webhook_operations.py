@@ -2,13 +2,15 @@
 
     ${WEBHOOK}/convert/to/v1/meta/uid/other
     ${WEBHOOK}/admit/op/UPDATE/warn/careful/set/spec.size/3
+    ${WEBHOOK}/review
 
-The first segment selects `Conversion` or `Admission`, which start with a successful response. The operations then
-modify it from left to right. Operation NAME is the method ``do_NAME``, and takes one segment for each parameter.
-An operation that is a condition skips all remaining ones unless it holds.
+The first segment selects `Conversion` or `Admission`, which start with a successful response, or `AuthReview`. The
+operations then modify it from left to right. Operation NAME is the method ``do_NAME``, and takes one segment for each
+parameter. An operation that is a condition skips all remaining ones unless it holds. A server has only one URL for its
+TokenReviews or SubjectAccessReviews, so a token or a user such as ``hook/set/allowed/true`` adds operations too.
 
 In an argument, ``~1`` stands for "/", ``~0`` for "~", and "-" for an omitted or empty value. A ``path`` is dotted,
-and a ``value`` is parsed as JSON if possible.
+and a ``value`` is parsed as JSON if possible. The path ``call`` has the credentials, URL and count of the HTTP request.
 """
 
 import base64
@@ -26,12 +28,15 @@ from scripts.compat.case_files import value_at
 OMITTED = "-"
 
 
-def build_response(url_path: str, review: dict[str, Any]) -> WebhookResponse:
-    """Return the response to a ConversionReview or AdmissionReview that was sent to a URL path."""
-    escaped = filter(None, url_path.partition("?")[0].split("/"))
+def build_response(url_path: str, review: dict[str, Any], call: dict[str, Any] | None = None) -> WebhookResponse:
+    """Return the response to a review that was sent to a URL path. ``call`` describes the HTTP request."""
+    subject = value_at(review, "spec.token") or value_at(review, "spec.user") or ""
+    added = subject.removeprefix("hook") if subject.startswith("hook/") else ""
+    escaped = filter(None, (url_path.partition("?")[0] + added).split("/"))
     # Since 1.38, kube-apiserver escapes the path twice.
     segments = (unquote(unquote(segment)).replace("~1", "/").replace("~0", "~") for segment in escaped)
-    response = {"convert": Conversion, "admit": Admission}[next(segments)](review)
+    response = {"convert": Conversion, "admit": Admission, "review": AuthReview}[next(segments)](review)
+    response.call = call
     with suppress(_ConditionNotMet):
         for name in segments:
             operation = getattr(response, f"do_{name}")
@@ -73,7 +78,7 @@ def _without_managed_fields(value: Any) -> Any:
 
 
 class WebhookResponse:
-    """An HTTP response, with the operations that both types of webhook have."""
+    """An HTTP response, with the operations that all types of webhook have."""
 
     def __init__(self, received: dict[str, Any]) -> None:
         self.received = received
@@ -88,13 +93,15 @@ class WebhookResponse:
         self.content_type = "application/json"
         self.raw_body: str | None = None
         self.disconnect = False
+        self.call: dict[str, Any] | None = None
 
     def encode(self) -> bytes:
         """Return the response body."""
         return (json.dumps(self.review, sort_keys=True) if self.raw_body is None else self.raw_body).encode()
 
     def _received_json(self, path: str) -> str:
-        value = _without_managed_fields(value_at(self.received, path))
+        source = {"call": self.call} if path.startswith("call") else self.received
+        value = _without_managed_fields(value_at(source, path))
         return json.dumps(value, sort_keys=True, separators=(",", ":"), ensure_ascii=False)
 
     def do_slow(self, seconds: str) -> None:
@@ -117,6 +124,28 @@ class WebhookResponse:
 
     def do_noresponse(self) -> None:
         del self.review["response"]
+
+
+class AuthReview(WebhookResponse):
+    """A TokenReview or SubjectAccessReview response. By default its status is empty."""
+
+    def __init__(self, received: dict[str, Any]) -> None:
+        super().__init__(received)
+        self.status: dict[str, Any] = {}
+        self.review = {"apiVersion": received.get("apiVersion"), "kind": received.get("kind"), "status": self.status}
+
+    def do_if(self, path: str, value: str) -> None:
+        _require(value_at(self.received, path) == _parse(value))
+
+    def do_set(self, field: str, value: str) -> None:
+        self.status[field] = _parse(value)
+
+    def do_user(self, name: str) -> None:
+        self.status.update(authenticated=True, user={"username": name})
+
+    def do_echo(self, path: str, field: str) -> None:
+        """Put a part of the received review into a field of the status."""
+        self.status[field] = self._received_json(path)
 
 
 class Conversion(WebhookResponse):

@@ -2,8 +2,9 @@
 
 import json
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager, suppress
+from pathlib import Path
 from typing import Final
 
 from scripts.control_plane.programs import program
@@ -38,8 +39,14 @@ class ControlPlane:
         """The process IDs of all programs, including etcd."""
         return [self._store.pid, *(process.pid for process in self._processes.values())]
 
-    def start_apiserver(self, *flags: str) -> None:
-        """Start kube-apiserver with further flags, and wait until it is ready. All programs get its feature gates."""
+    def start_apiserver(
+        self, *flags: str, without: Collection[str] = (), path: Path | None = None, env: Mapping[str, str] | None = None
+    ) -> None:
+        """Start kube-apiserver with further flags, and wait until it is ready. All programs get its feature gates.
+
+        ``without`` names default flags to leave out, and ``path`` is another program to run. Raises `RuntimeError` if
+        the server exits.
+        """
         self._gates = [flag for flag in flags if flag.startswith("--feature-gates=")]
         subprocess.run(["openssl", "genrsa", "-out", self._key, "2048"], check=True, capture_output=True)
         self._write_kubeconfig()
@@ -59,7 +66,8 @@ class ControlPlane:
             "--allow-privileged": "true",
             "--disable-admission-plugins": "ServiceAccount",
         }
-        self._start("kube-apiserver", *(f"{name}={value}" for name, value in defaults.items()), *flags)
+        kept = [f"{name}={value}" for name, value in defaults.items() if name not in without]
+        self._start("kube-apiserver", *kept, *flags, path=path, env=env)
         wait_until(lambda: self._exists("/readyz"), seconds=_START_SECONDS)
 
     def start_controller_manager(self, *flags: str) -> None:
@@ -92,9 +100,10 @@ class ControlPlane:
         path = f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}"
         wait_until(lambda: self._exists(path), seconds=_START_SECONDS)
 
-    def _start(self, name: str, *flags: str) -> None:
+    def _start(self, name: str, *flags: str, path: Path | None = None, env: Mapping[str, str] | None = None) -> None:
+        command = [path or program(self._release, name), *flags]
         with (self.directory / f"{name}.log").open("w") as log:
-            self._processes[name] = subprocess.Popen([program(self._release, name), *flags], stdout=log, stderr=log)
+            self._processes[name] = subprocess.Popen(command, stdout=log, stderr=log, env=env)
 
     def _exists(self, path: str) -> bool:
         self.check()
