@@ -21,6 +21,7 @@ from crdkit.apiserver.directories import ADMIN_TOKEN, CERTIFICATES, NoHomeDirect
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.trace.entries import AnyEntry, Category, Note
 from crdkit.options.declarations import Options
+from crdkit.options.values import InvalidOption
 from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
@@ -92,6 +93,8 @@ def _settings(flags: Options, kube: KubeVersion, directory: Path) -> Iterator[Se
         )
     except (TokenFileError, PluginNameError) as error:
         raise click.ClickException(str(error)) from error
+    except InvalidOption as error:
+        raise click.BadParameter(error.reason, param_hint=error.option.flag) from error
 
 
 def _responder(reference: str) -> Responder:

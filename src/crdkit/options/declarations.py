@@ -79,7 +79,9 @@ class Option(NamedTuple):
 
 _cluster: Final = partial(Option, "Cluster")
 _admission: Final = partial(Option, "Admission and webhooks")
-_auth: Final = partial(Option, "Authentication and authorization", where=~EntryPoint.UI)
+_auth: Final = partial(Option, "Authentication", where=~EntryPoint.UI)
+_oidc: Final = partial(_auth, needs=("oidc_issuer_url", "oidc_client_id"), excludes=("authentication_config",))
+_authorization: Final = partial(Option, "Authorization", where=~EntryPoint.UI, excludes=("authorization_config",))
 _extensions: Final = partial(Option, "Extension API servers", where=~EntryPoint.UI)
 _front_proxy: Final = partial(_extensions, needs=("requestheader_client_ca_file",))
 _logs: Final = partial(Option, "Logs and faults")
@@ -188,7 +190,17 @@ class ServerOptions(TypedDict, total=False):
         ),
     ]
 
-    authorization_mode: Annotated[syntax.AuthorizationMode, _auth("How requests are authorized.", default="RBAC")]
+    anonymous_auth: Annotated[
+        bool | None,
+        syntax.BOOLEAN,
+        _auth(
+            "Treat a request without credentials as system:anonymous, instead of responding with 401.",
+            described_default="true",
+        ),
+    ]
+    authentication_config: Annotated[
+        InputFile, _auth("AuthenticationConfiguration with JWT issuers and the paths for anonymous requests.")
+    ]
     token_file: Annotated[
         InputFile,
         _auth('CSV file of additional users: token,user,uid,"group1,group2".', upstream_name="token-auth-file"),
@@ -221,6 +233,65 @@ class ServerOptions(TypedDict, total=False):
     ]
     api_audiences: Annotated[
         Names, _auth("Audiences of the tokens that the server accepts.", described_default="the issuer")
+    ]
+    service_account_max_token_expiration: Annotated[
+        syntax.TokenLifetime, _auth("Longest lifetime that a TokenRequest gets.", described_default="no limit")
+    ]
+    service_account_extend_token_expiration: Annotated[
+        Boolean,
+        _auth("Keep the token that a pod mounts valid for a year, although it is renewed hourly.", default=True),
+    ]
+    service_account_lookup: Annotated[
+        Boolean, _auth("Reject a legacy ServiceAccount token once its Secret or account is gone.", default=True)
+    ]
+    service_account_jwks_uri: Annotated[
+        syntax.HttpsUrl,
+        _auth("URL of the keys in the server's OpenID discovery document.", described_default="the server's own"),
+    ]
+    enable_bootstrap_token_auth: Annotated[
+        Boolean, _auth("Accept the bootstrap tokens that Secrets in kube-system define.", default=False)
+    ]
+    authentication_token_webhook_config_file: Annotated[
+        InputFile, _auth("Kubeconfig of a webhook that gets a TokenReview for each unknown token.")
+    ]
+    authentication_token_webhook_version: Annotated[
+        syntax.ReviewVersion, _auth("Version of those TokenReviews.", default="v1beta1")
+    ]
+    authentication_token_webhook_cache_ttl: Annotated[
+        Duration, _auth("How long to reuse a response of that webhook.", default="2m")
+    ]
+    oidc_issuer_url: Annotated[syntax.Text, _oidc("URL of an OpenID issuer whose ID tokens are accepted.")]
+    oidc_client_id: Annotated[syntax.Text, _oidc("Audience that those tokens must have.")]
+    oidc_ca_file: Annotated[InputFile, _oidc("CA bundle that verifies the issuer.", described_default="the system's")]
+    oidc_username_claim: Annotated[syntax.Text, _oidc("Claim with the user's name.", default="sub")]
+    oidc_username_prefix: Annotated[
+        syntax.Text,
+        _oidc("Prefix of the user's name; - for none.", described_default="the issuer's URL and #, but none for email"),
+    ]
+    oidc_groups_claim: Annotated[syntax.Text, _oidc("Claim with the user's groups.")]
+    oidc_groups_prefix: Annotated[syntax.Text, _oidc("Prefix of each group.")]
+    oidc_required_claim: Annotated[syntax.Claims, _oidc("Value that a claim must have. Repeatable.")]
+    oidc_signing_algs: Annotated[Names, _oidc("Accepted signing algorithms.", described_default="RS256")]
+
+    authorization_mode: Annotated[
+        syntax.AuthorizationMode,
+        _authorization(f"Authorizers in the order in which they decide: {', '.join(syntax.AUTHORIZERS)}.", "RBAC"),
+    ]
+    authorization_config: Annotated[
+        InputFile,
+        _authorization("AuthorizationConfiguration with the authorizers and their match conditions.", excludes=()),
+    ]
+    authorization_webhook_config_file: Annotated[
+        InputFile, _authorization("Kubeconfig of the webhook that gets SubjectAccessReviews in the mode Webhook.")
+    ]
+    authorization_webhook_version: Annotated[
+        syntax.ReviewVersion, _authorization("Version of those SubjectAccessReviews.", default="v1beta1")
+    ]
+    authorization_webhook_cache_authorized_ttl: Annotated[
+        Duration, _authorization("How long to reuse a response that allows a request.", default="5m")
+    ]
+    authorization_webhook_cache_unauthorized_ttl: Annotated[
+        Duration, _authorization("How long to reuse any other response.", default="30s")
     ]
 
     proxy_client_cert_file: Annotated[

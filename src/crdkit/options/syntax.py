@@ -8,7 +8,7 @@ from functools import cache, partial
 from ipaddress import IPv4Network, IPv6Network, ip_network
 from os import PathLike
 from pathlib import Path
-from typing import Annotated, Any, Final, Literal, NamedTuple, get_args
+from typing import Annotated, Any, Final, Literal, NamedTuple
 
 type CommandLine = str | PathLike[str] | Sequence[str | PathLike[str]]
 """A string that is split as a shell would, the path of a program, or a list of words."""
@@ -170,6 +170,43 @@ def parse_runtime_config(values: Iterable[str]) -> dict[str, bool]:
     return parse_switches(values, implied="true")
 
 
+def parse_claims(values: Iterable[str]) -> dict[str, str]:
+    """Return the values in ``CLAIM=VALUE`` by claim. Raises `ValueError`."""
+    claims = {}
+    for value in values:
+        claim, equals, required = value.partition("=")
+        if not equals:
+            raise ValueError(f"{value!r} is not of the form CLAIM=VALUE")
+        claims[claim.strip()] = required.strip()
+    return claims
+
+
+AUTHORIZERS: Final = ("AlwaysAllow", "AlwaysDeny", "Node", "RBAC", "Webhook")
+
+
+def parse_authorizers(text: str) -> list[str]:
+    """Return the types of authorizers in a list such as ``Node,RBAC``. Raises `ValueError`."""
+    modes = text.split(",")
+    if "ABAC" in modes:
+        raise ValueError("crdkit does not implement ABAC")
+    for mode in modes:
+        if mode not in AUTHORIZERS:
+            raise ValueError(f"{mode!r} is not one of {', '.join(AUTHORIZERS)}")
+        if modes.count(mode) > 1:
+            raise ValueError(f"{mode} is specified more than once")
+    return modes
+
+
+def _validate_token_lifetime(seconds: float) -> None:
+    if seconds and not 3600 <= seconds <= 2**32:
+        raise ValueError("must be between 1 hour and 2^32 seconds")
+
+
+def _validate_https(url: str) -> None:
+    if not url.lower().startswith("https:"):
+        raise ValueError(f"{url!r} is not an https URL")
+
+
 def _validate_range(minimum: int, maximum: float, number: float) -> None:
     if not minimum <= number <= maximum:
         raise ValueError(f"{number} is not in the range from {minimum} to {maximum}")
@@ -194,7 +231,6 @@ _INPUT_FILE: Final = Syntax("FILE", (str, PathLike), Path, path="input")
 _list: Final = partial(Syntax, parse=tuple, collection=Sequence, ini_type="args")
 _switches: Final = partial(Syntax, types=(bool,), collection=Mapping)
 _pairs: Final = partial(Syntax, collection=Mapping, ini_type="linelist")
-_Mode = Literal["RBAC", "AlwaysAllow"]
 
 Flag = Annotated[bool, FLAG]
 """Written as ``--name``, and also as ``--no-name`` unless its default is False."""
@@ -206,7 +242,11 @@ Seconds = Annotated[int, integer("SECONDS", 0)]
 Duration = Annotated[float, Syntax("DURATION", (int, float), parse_duration, partial(_validate_range, 0, float("inf")))]
 Networks = Annotated[str, Syntax("CIDR[,CIDR]", validate=parse_networks)]
 PortRange = Annotated[str, Syntax("FIRST-LAST", validate=parse_port_range)]
-AuthorizationMode = Annotated[_Mode, Syntax("MODE", choices=get_args(_Mode))]
+TokenLifetime = Annotated[float | None, Syntax("DURATION", (int, float), parse_duration, _validate_token_lifetime)]
+AuthorizationMode = Annotated[str, Syntax("MODE,...", validate=parse_authorizers)]
+ReviewVersion = Annotated[str, Syntax("VERSION", choices=("v1", "v1beta1"))]
+Text = Annotated[str | None, Syntax("TEXT")]
+HttpsUrl = Annotated[str | None, Syntax("URL", validate=_validate_https)]
 InputFile = Annotated[Path | str | None, _INPUT_FILE]
 OutputFile = Annotated[Path | str | None, _INPUT_FILE._replace(parse=output_path, path="output")]
 Directory = Annotated[Path | None, Syntax("DIRECTORY", (Path,), Path, path="directory")]
@@ -218,6 +258,7 @@ Apis = Annotated[Mapping[str, bool] | None, _switches("API=BOOL,...", parse=pars
 Commands = Annotated[
     Mapping[str, CommandLine] | None, _pairs("IMAGE[#CONTAINER]=COMMAND", (str, PathLike, Sequence), parse_commands)
 ]
+Claims = Annotated[Mapping[str, str] | None, _pairs("CLAIM=VALUE", parse=parse_claims)]
 Routes = Annotated[Mapping[str, str] | None, _pairs("[NAME:PORT=]HOST:PORT", parse=parse_routes)]
 Services = Annotated[
     Mapping[str, str], _pairs("NAME.NAMESPACE=HOST:PORT", parse=parse_services, validate=_validate_services)

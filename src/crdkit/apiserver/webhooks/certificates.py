@@ -3,9 +3,11 @@
 import asyncio
 import ipaddress
 import ssl
+import tempfile
 from collections.abc import Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
+from pathlib import Path
 from typing import Final
 
 from cryptography import x509
@@ -33,6 +35,22 @@ def create_tls_context(ca_bundle: bytes) -> ssl.SSLContext:
     for ca in parse_bundle(ca_bundle):
         with suppress(ssl.SSLError):  # Go skips certificates that it cannot parse
             context.load_verify_locations(cadata=ca.der)
+    return context
+
+
+def client_tls_context(ca_bundle: bytes | None, key_pair: bytes) -> ssl.SSLContext:
+    """Create a TLS context with the client certificate and key in the PEM ``key_pair``, if any. Raises `ValueError`.
+
+    ``ca_bundle`` is as in `create_tls_context`, or None to accept any server.
+    """
+    context = unverified_tls_context() if ca_bundle is None else create_tls_context(ca_bundle)
+    if key_pair:
+        with tempfile.TemporaryDirectory() as directory:  # The ssl module reads a key only from a file.
+            (path := Path(directory, "client.pem")).write_bytes(key_pair)
+            try:
+                context.load_cert_chain(path, password="")
+            except ssl.SSLError as error:
+                raise ValueError("the client certificate or its key is missing or invalid") from error
     return context
 
 

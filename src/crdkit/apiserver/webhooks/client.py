@@ -11,7 +11,13 @@ from urllib.parse import quote, urldefrag, urljoin
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apiserver import http_client
-from crdkit.apiserver.webhooks.caller import CallSkipped, ServiceNotFound, UnresolvedService, WebhookResponse
+from crdkit.apiserver.webhooks.caller import (
+    CallFailed,
+    CallSkipped,
+    ServiceNotFound,
+    UnresolvedService,
+    WebhookResponse,
+)
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.network_errors import post_failed
 from crdkit.apiserver.webhooks.services import ServiceResolver
@@ -58,6 +64,17 @@ class HttpCaller:
         except TimeoutError as error:
             raise post_failed(url, "context deadline exceeded") from error
         return response
+
+    async def get(self, url: str, ca_bundle: bytes, *, timeout_seconds: float) -> WebhookResponse:
+        """Fetch a document, such as the keys of an OpenID issuer, without following redirects. Raises `CallFailed`."""
+        transport = self._transport or await self._load_transport()
+        try:
+            async with asyncio.timeout(timeout_seconds):
+                return await transport.send(ClientConfig("", ca_bundle=ca_bundle), url, None, "")
+        except TimeoutError as error:
+            raise CallFailed(f"Get {fmt.quote(url)}: context deadline exceeded") from error
+        except CallFailed as error:
+            raise CallFailed(str(error).replace("Post", "Get", 1)) from error
 
     async def _address(self, service: Service, url: str) -> str:
         try:
