@@ -2,6 +2,7 @@
 
 import pytest
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.version import SUPPORTED, V1_34, KubeVersion
 
 
@@ -19,12 +20,19 @@ def test_parse_keeps_the_patch_level_without_a_suffix(value: str, patch: int) ->
     assert (kube, kube.git_version) == (KubeVersion(1, 34, patch), f"v1.34.{patch}")
 
 
+@pytest.mark.parametrize("newest", SUPPORTED, ids=str)
+def test_a_newer_patch_release_is_the_newest_known_one_under_its_own_name(newest: KubeVersion) -> None:
+    kube = KubeVersion.parse(f"{newest}.99", pytest.fail)
+    assert (kube.git_version, kube.in_place_of) == (f"v{newest}.99", "")
+    assert KubeVersion.parse(kube, pytest.fail) == kube
+    assert [feature for feature in Feature if kube.has(feature) != newest.has(feature)] == []
+
+
 @pytest.mark.parametrize(
     ("value", "nearest"),
     [
         ("1.3", SUPPORTED[0]),
         ("1.32.9", SUPPORTED[0]),
-        ("1.34.99", V1_34),
         ("1.99.0", SUPPORTED[-1]),
         ("2.0", SUPPORTED[-1]),
     ],

@@ -111,6 +111,6 @@ def test_the_settings_of_an_unknown_release_are_not_rejected():
     ]
 
 
-def test_an_unknown_patch_release_rejects_what_its_minor_release_does():
+def test_a_newer_patch_release_rejects_what_its_minor_release_does():
     with pytest.raises(ValueError, match="unrecognized feature gate: Typo"):
         configured(KubeVersion.parse("1.34.99", lambda _: None), "Typo=true")

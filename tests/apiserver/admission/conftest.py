@@ -4,13 +4,18 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33, V1_36
+from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
 from tests.support.apiserver.admission import AdmissionApi, admission_api, version
 
 
 @pytest.fixture
-async def api() -> AsyncIterator[AdmissionApi]:
-    async for api in admission_api(V1_36, [version("v1", storage=True), version("v2")]):
+def kube() -> KubeVersion:
+    return V1_36
+
+
+@pytest.fixture
+async def api(kube: KubeVersion) -> AsyncIterator[AdmissionApi]:
+    async for api in admission_api(kube, [version("v1", storage=True), version("v2")]):
         yield api
 
 

@@ -4,7 +4,7 @@ import base64
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_37, V1_38, KubeVersion
+from crdkit.apimachinery.meta.version import V1_37, KubeVersion
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.options.syntax import parse_services
@@ -25,7 +25,7 @@ from crdkit.options.syntax import parse_services
     ],
 )
 def test_request_url(config, url):
-    assert ClientConfig.parse(config, V1_37).url(30) == url
+    assert ClientConfig.parse(config, KubeVersion(1, 37, 2)).url(30) == url
 
 
 def test_blank_ca_bundle_is_empty():
@@ -49,6 +49,8 @@ def test_malformed_service_mapping(mapping):
         ServiceResolver(parse_services([mapping]))
 
 
-@pytest.mark.parametrize(("kube", "path"), [(V1_37, "/a%20b"), (V1_38, "/a%2520b")])
-def test_escapes_in_the_path_of_a_url(kube: KubeVersion, path: str) -> None:
-    assert ClientConfig.parse({"url": "https://example.com/a%20b"}, kube).path == path
+@pytest.mark.parametrize(("before", "since"), [("1.35.10", "1.35.11"), ("1.36.6", "1.36.7"), ("1.37.2", "1.37.3")])
+def test_escapes_in_the_path_of_a_url(before: str, since: str) -> None:
+    config = {"url": "https://example.com/a%20b"}
+    paths = [ClientConfig.parse(config, KubeVersion.parse(release)).path for release in (before, since)]
+    assert paths == ["/a%20b", "/a%2520b"]

@@ -174,7 +174,7 @@ class Feature(enum.Enum):
     CLAIM_STATUS_ERROR_PATH = "1.36", "An invalid resourceClaimName in a pod's status is reported at that field."
     EXTENDED_RESOURCE_HEALTH = "1.37", "A container's status can report on the claim for its extended resources."
     BINDING_VALIDATES_NODE_NAME = "1.37", "The target of a Binding must be a valid node name."
-    BINDING_VALIDATES_METADATA = "1.37.3", "A Binding's labels and annotations are validated as those of a pod."
+    BINDING_VALIDATES_METADATA = "1.35.11 1.36.7 1.37.3", "A Binding's labels and annotations are validated."
     FORBIDDEN_EVICTION_CAUSE = "1.37", "An eviction that is forbidden by a budget's pending evictions has a cause."
     POD_ACTION_RESOURCE_VERSION = "1.38", "The Status of a binding or an eviction has the pod's resourceVersion."
     STOP_SIGNALS = "1.38", "A container can have a stopSignal."
@@ -264,7 +264,8 @@ class Feature(enum.Enum):
     FAILED_TRACKING_KEEPS_MANAGERS = "1.37", "An update whose ownership cannot be computed keeps the managedFields."
 
     # Admission and authorization
-    WEBHOOK_PATH_ESCAPED_TWICE = "1.38", "The path of a webhook's URL is escaped twice, so %20 is sent as %2520."
+    WEBHOOK_PATH_ESCAPED_TWICE = "1.35.11 1.36.7 1.37.3", "A %20 in the path of a webhook's URL is sent as %2520."
+    OBJECTS_IN_PATCH_VALUES = "1.35.8 1.36.5 1.37", "A list or map in a policy's JSONPatch can hold Object literals."
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
     WEBHOOKS_SKIP_REVIEWS = "1.37", "Admission webhooks are not called for token reviews and access reviews."
     AUDIT_ALL_POLICY_FAILURES = "1.37", "The audit annotation lists up to 50 failed validations instead of the first."
@@ -272,6 +273,12 @@ class Feature(enum.Enum):
     UPGRADE_NEEDS_CREATE = "1.35", "Exec and port-forward need the create permission even over a WebSocket."
     CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
     NAMED_AUTHORIZERS = "1.37", 'The reason for not allowing a request begins with the name of the authorizer, "rbac".'
+    AUTHENTICATION_CONFIG_V1 = (
+        "1.34",
+        "AuthenticationConfiguration has v1. In its CEL, claims have escapes and doubles.",
+    )
+    AUTHORIZATION_CACHE_SWITCHES = "1.34", "AuthorizationConfiguration can turn off the caches of a webhook."
+    OIDC_LIBRARY_V3 = "1.38", "An ID token is valid five minutes before its nbf claim, and not only one."
     TOKEN_REQUEST_UID = "1.34", "A TokenRequest has the UID of its ServiceAccount, which acts as a precondition."
     CERTIFICATE_GENERATIONS = "1.38", "ClusterTrustBundles and PodCertificateRequests have a generation."
     CERTIFICATE_CONDITION_PATHS = "1.38", "The path of a PodCertificateRequest's condition has no stray dot."

@@ -25,7 +25,7 @@ class KubeVersion(NamedTuple):
     apis: frozenset[tuple[str, bool]] = frozenset()
     """The resources that ``--runtime-config`` turns on or off, such as ``("batch/v1/jobs", True)``."""
     in_place_of: str = ""
-    """The release that was asked for, such as ``1.99``, if crdkit does not know it and emulates this one instead."""
+    """The release that was asked for, such as ``1.99``, if crdkit lacks its minor release and emulates this one."""
 
     def __str__(self) -> str:
         return f"{self.major}.{self.minor}"
@@ -66,9 +66,9 @@ class KubeVersion(NamedTuple):
     def parse(cls, value: str | KubeVersion, warn: Callable[[str], object] = warnings.warn) -> KubeVersion:
         """Return the release that crdkit emulates for a version such as ``1.34``, ``1.34.x`` or ``v1.34.3``.
 
-        A version without a patch number means the newest patch release that crdkit knows. For an unknown release,
-        the result is the nearest known one, and ``warn`` is called with a message that names both. Raises
-        `ValueError` if ``value`` is not a version.
+        A version without a patch number means the newest patch release that crdkit knows. A newer patch release
+        behaves like that one, under its own name. For an unknown minor release, the result is the nearest known one,
+        and ``warn`` is called with a message that names both. Raises `ValueError` if ``value`` is not a version.
         """
         if isinstance(value, KubeVersion):
             known = cls.parse(value.release, warn)
@@ -76,9 +76,10 @@ class KubeVersion(NamedTuple):
         if not (match := re.fullmatch(_VERSION, value)):
             raise ValueError(f"{value!r} is not a Kubernetes version, such as {DEFAULT} or {DEFAULT.release}")
         wanted = tuple(int(number) for number in match.groups() if number is not None)
-        nearest = _nearest(wanted)
-        if nearest[: len(wanted)] == wanted:
-            return nearest
+        for kube in SUPPORTED:
+            if kube[:2] == wanted[:2]:
+                return kube._replace(patch=wanted[2]) if wanted[2:] else kube
+        nearest = SUPPORTED[0] if wanted < SUPPORTED[0][:2] else SUPPORTED[-1]
         in_place_of = ".".join(map(str, wanted))
         result = nearest._replace(in_place_of=in_place_of)
         oldest = f"; the oldest supported version is {nearest}" if result.is_in_place_of_older else ""
@@ -86,21 +87,13 @@ class KubeVersion(NamedTuple):
         return result
 
 
-def _nearest(wanted: tuple[int, ...]) -> KubeVersion:
-    """Return the known release that is nearest to a major, a minor and an optional patch number."""
-    for kube in SUPPORTED:
-        if kube[:2] == wanted[:2]:
-            return kube._replace(patch=min((kube.patch, *wanted[2:])))
-    return SUPPORTED[0] if wanted < SUPPORTED[0][:2] else SUPPORTED[-1]
-
-
 V1_33: Final = KubeVersion(1, 33, 13)
 V1_34: Final = KubeVersion(1, 34, 12)
-V1_35: Final = KubeVersion(1, 35, 8)
-V1_36: Final = KubeVersion(1, 36, 3)
-V1_37: Final = KubeVersion(1, 37, 3)
+V1_35: Final = KubeVersion(1, 35, 12)
+V1_36: Final = KubeVersion(1, 36, 8)
+V1_37: Final = KubeVersion(1, 37, 4)
 V1_38: Final = KubeVersion(1, 38, 0)
 SUPPORTED: Final = (V1_33, V1_34, V1_35, V1_36, V1_37, V1_38)
-"""The newest known patch release of each minor release, oldest first. All earlier patch releases are known too."""
+"""The minor releases, oldest first, each with the newest patch release whose changes crdkit has."""
 DEFAULT: Final = V1_38
 """The newest release that has been compared with its real server in every area."""

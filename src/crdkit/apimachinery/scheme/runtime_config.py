@@ -30,8 +30,7 @@ def configure(
     """
 
     def reject(message: str) -> None:
-        is_same_minor = f"{kube.in_place_of or kube}.".startswith(f"{kube}.")
-        if is_same_minor:
+        if not kube.in_place_of:
             raise ValueError(message)
         warn(f"continuing, since Kubernetes {kube.in_place_of} may accept this setting: {message}")
 

@@ -4,6 +4,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import add, binding, configuration, mutating, patch, trace, webhook
 
@@ -66,6 +67,15 @@ async def test_non_json_patch_values_become_strings(api: AdmissionApi, value: st
     assert (await api.create(spec={})).body["spec"]["glaze"] == glaze
 
 
+@pytest.mark.parametrize("value", ["[Object.spec.glaze{a: 1}]", "{'b': Object.spec.glaze{a: 1}}"])
+@pytest.mark.parametrize(
+    ("kube", "code"), [(KubeVersion(1, 36, 4), 500), (KubeVersion(1, 36, 5), 201), (KubeVersion(1, 37), 201)]
+)
+async def test_objects_in_the_containers_of_a_patch_value(api: AdmissionApi, value: str, code: int) -> None:
+    await install_policy(api, f"[JSONPatch{{op: 'test', path: '/spec/glaze', value: {value}}}]")
+    assert (await api.create(spec={"glaze": "red"})).code == code
+
+
 async def test_whole_double_becomes_an_integer(api: AdmissionApi) -> None:
     await install_policy(api, "[JSONPatch{op: 'add', path: '/spec/heat', value: 5.0}]")
     assert (await api.create(spec={})).body["spec"]["heat"] == 5
@@ -77,6 +87,7 @@ async def test_whole_double_becomes_an_integer(api: AdmissionApi) -> None:
         ("optional.none()", "optional.none() dereference"),
         ("string", "type conversion not supported for 'type'"),
         ("Object.spec.glaze{a: [{'b': 1}]}", "proto: invalid type: map[ref.Val]ref.Val"),
+        ("[Object.spec.glaze{a: null}]", "proto: invalid type: structpb.NullValue"),
         ("Object.spec.glaze{a: null}", "proto: invalid type: structpb.NullValue"),
         (
             "Object.spec.glaze{a: {1: 'b'}}",

@@ -1,12 +1,13 @@
 """Evaluate CEL expressions against an admission request, within a shared cost budget."""
 
 from collections.abc import Callable, Iterator, Mapping
+from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.offload import BudgetExceeded, run_in_thread
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.admission.attributes import Attributes, EquivalentResource
-from crdkit.apiserver.admission.cel.authorizer import BoundAuthorizer
+from crdkit.apiserver.admission.cel.authorizer import BoundAuthorizer, DecisionNeeded, Decisions
 from crdkit.apiserver.admission.cel.compilation import CompiledExpression
 from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
@@ -47,6 +48,7 @@ class Activation(NamedTuple):
     params: JsonObject | None = None
     inline_budget: int | None = None
     """The cost above which evaluation raises `BudgetExceeded`, to be repeated in a worker thread."""
+    decisions: Decisions = MappingProxyType({})
 
     def bindings(self) -> dict[str, Value]:
         """Return the values of ``object``, ``oldObject``, ``request`` and the other predefined CEL variables."""
@@ -59,7 +61,7 @@ class Activation(NamedTuple):
             "params": self.params,
         }
         if self.authorizer is not None:
-            authorizer = BoundAuthorizer(self.authorizer, attributes.user)
+            authorizer = BoundAuthorizer(self.decisions, attributes.user)
             group, _, resource = attributes.target.requested.resource
             bindings["authorizer"] = authorization.Authorizer(authorizer)
             bindings["authorizer.requestResource"] = authorization.ResourceCheck(
@@ -165,5 +167,16 @@ async def evaluate_without_blocking[T](evaluate: Callable[[Activation], T], acti
     """
     try:
         return evaluate(activation._replace(inline_budget=_INLINE_COST_BUDGET))
-    except BudgetExceeded:
-        return await run_in_thread(evaluate, activation)
+    except BudgetExceeded, DecisionNeeded:  # A check by the authorizer costs more than that limit.
+        return await evaluate_in_thread(evaluate, activation)
+
+
+async def evaluate_in_thread[T](evaluate: Callable[[Activation], T], activation: Activation) -> T:
+    """Return ``evaluate(activation)`` from a worker thread, and repeat it after each decision that it needs."""
+    while True:
+        try:
+            return await run_in_thread(evaluate, activation)
+        except DecisionNeeded as needed:
+            assert activation.authorizer is not None
+            decisions = {**activation.decisions, **await needed.decide(activation.authorizer)}
+            activation = activation._replace(decisions=decisions)

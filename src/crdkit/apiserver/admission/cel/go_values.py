@@ -6,13 +6,12 @@ fail with the same message, this module replaces such a value with a `NonJsonVal
 
 import base64
 import calendar
-import math
 from collections.abc import Iterable
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apiserver.admission.cel.mutation_types import NotJson, ObjectValue, non_finite_message, to_patch_value
+from crdkit.apiserver.admission.cel.mutation_types import NotJson, ObjectValue, encode_double
 from crdkit.apiserver.managedfields.value import NonJsonValue
 from crdkit.cel.time_values import format_timestamp
 from crdkit.cel.types import Type
@@ -185,32 +184,27 @@ def _timestamp(value: Timestamp) -> NonJsonValue:
     )
 
 
-def to_struct_value(value: Json) -> Json:
+def to_struct_value(value: Json, go_type: str) -> Json:
     """Convert a value for a mutating policy's JSON Patch, with the same loss of precision as kube-apiserver.
 
     kube-apiserver passes the value through a protobuf Struct, so numbers are rounded to doubles (2**53 + 1 becomes
-    2**53) and bytes become base64. Raises `NotJson` for a value that a Struct cannot hold.
+    2**53) and bytes become base64. Raises `NotJson` for a value that a Struct cannot hold. ``go_type`` is the
+    type that its message names.
     """
     if isinstance(value, dict):
-        return {name: to_struct_value(child) for name, child in value.items()}
+        return {name: to_struct_value(child, go_type) for name, child in value.items()}
     if isinstance(value, list):
-        return [to_struct_value(element) for element in value]
+        return [to_struct_value(element, go_type) for element in value]
     if isinstance(value, NonJsonValue):
-        return _non_json_to_struct_value(value)
+        return _non_json_to_struct_value(value, go_type)
     if isinstance(value, int | float) and not isinstance(value, bool):
-        return _double(float(value))
+        return encode_double(float(value), go_type)
     return value
 
 
-def _non_json_to_struct_value(value: NonJsonValue) -> Json:
+def _non_json_to_struct_value(value: NonJsonValue, go_type: str) -> Json:
     if value.go_type == "uint64":
-        return _double(float(value))
+        return encode_double(float(value), go_type)
     if value.go_type == "[]uint8":
         return base64.b64encode(bytes(map(int, value[1:-1].split()))).decode()
     raise NotJson(f"proto: invalid type: {value.go_type}")
-
-
-def _double(value: float) -> Json:
-    if not math.isfinite(value):
-        raise NotJson(f"json: error calling MarshalJSON for type *structpb.Struct: {non_finite_message(value)}")
-    return to_patch_value(value)

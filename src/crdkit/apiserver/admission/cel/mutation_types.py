@@ -5,7 +5,7 @@ A MutatingAdmissionPolicy uses these literals to say how to change an object.
 
 import base64
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import field
 from typing import ClassVar, Final, override
 
@@ -93,44 +93,24 @@ def construct(type_name: str, fields: Mapping[str, Value]) -> Value:
     return ObjectValue(type_name, dict(fields))
 
 
-def _to_json(value: Value) -> Json:
-    """Convert a CEL value to JSON. Raises `NotJson` if it contains a type that JSON lacks, such as a timestamp."""
-    if isinstance(value, ObjectValue):
-        return {name: _to_json(member) for name, member in value.fields.items()}
-    if isinstance(value, LISTS):
-        return [_to_json(element) for element in value]
-    if isinstance(value, MAPS):
-        return {_key(key): _to_json(find(value, key)) for key in value}
-    if value is None or isinstance(value, bool | float | str):
-        return value
-    if isinstance(value, int):
-        return int(value)
-    if isinstance(value, Optional | Timestamp | Duration | bytes | Opaque | Type):
-        raise NotJson(f"{type(value).__name__.lower()} cannot be represented in JSON")
-    return value
-
-
-def _key(key: Value) -> str:
-    if not isinstance(key, str):
-        raise NotJson(f"map key {key} is not a string")
-    return key
-
-
-def to_patch_value(value: Value) -> Json:
+def to_patch_value(value: Value, encode_object: Callable[[ObjectValue], Json]) -> Json:
     """Convert the CEL ``value`` of a ``JSONPatch{...}`` operation to JSON. Raises `NotJson` if that is impossible.
 
     As in protobuf's JSON mapping, bytes, timestamps, durations and very large integers become strings.
+    ``encode_object`` converts the ``Object`` literals within the value.
     """
+    if isinstance(value, ObjectValue):
+        return encode_object(value)
+    if isinstance(value, Optional) and value is not NONE:
+        return to_patch_value(value.unwrap(), encode_object)
     if isinstance(value, LISTS):
-        return [to_patch_value(element) for element in value]
+        return [to_patch_value(element, encode_object) for element in value]
     if isinstance(value, MAPS):
-        return {_patch_key(key): to_patch_value(find(value, key)) for key in value}
+        return {_patch_key(key): to_patch_value(find(value, key), encode_object) for key in value}
     if value is None or isinstance(value, bool | str):
         return value
     if isinstance(value, float):
-        if not math.isfinite(value):
-            raise NotJson(f"json: error calling MarshalJSON for type *structpb.Value: {non_finite_message(value)}")
-        return int(value) if value.is_integer() and abs(value) < _MAX_WHOLE_DOUBLE else value
+        return encode_double(value, "*structpb.Value")
     if isinstance(value, int):
         return int(value) if abs(value) <= _MAX_SAFE_INTEGER else str(int(value))
     return _encode_non_json(value)
@@ -143,19 +123,20 @@ def _encode_non_json(value: Value) -> Json:
         return format_timestamp(value)
     if isinstance(value, Duration):
         return format_seconds(value)
-    if isinstance(value, Optional):
-        if value is NONE:
-            raise NotJson("optional.none() dereference")
-        return to_patch_value(value.unwrap())
+    if value is NONE:
+        raise NotJson("optional.none() dereference")
     if isinstance(value, Type):
         raise NotJson("type conversion not supported for 'type'")
-    return _to_json(value)
+    raise NotJson(f"{type(value).__name__.lower()} cannot be represented in JSON")
 
 
-def non_finite_message(value: float) -> str:
-    """Return kube-apiserver's error message for a CEL double that JSON cannot represent: NaN or an infinity."""
+def encode_double(value: float, go_type: str) -> Json:
+    """Return the JSON of a double within a value of the type ``go_type``. Raises `NotJson` for NaN or an infinity."""
+    if math.isfinite(value):
+        return int(value) if value.is_integer() and abs(value) < _MAX_WHOLE_DOUBLE else value
     formatted = "NaN" if math.isnan(value) else "-Inf" if value < 0 else "+Inf"
-    return f"proto: google.protobuf.Value.number_value: invalid {formatted} value"
+    problem = f"proto: google.protobuf.Value.number_value: invalid {formatted} value"
+    raise NotJson(f"json: error calling MarshalJSON for type {go_type}: {problem}")
 
 
 def _patch_key(key: Value) -> str:

@@ -1,17 +1,22 @@
 """The admission plugin that applies each matching MutatingAdmissionPolicy, once per binding and parameter object."""
 
 from collections.abc import Hashable, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.meta.errors import ConversionFailed
-from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apimachinery.meta.status import StatusError, failure, internal_error
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.apiserver.admission.attributes import Attributes, EquivalentResource, GroupVersionKind
-from crdkit.apiserver.admission.cel.evaluation import Activation, ExpressionFailed, evaluate_without_blocking
+from crdkit.apiserver.admission.cel.evaluation import (
+    Activation,
+    ExpressionFailed,
+    evaluate_in_thread,
+    evaluate_without_blocking,
+)
 from crdkit.apiserver.admission.context import PluginContext
 from crdkit.apiserver.admission.matching import match_resources
 from crdkit.apiserver.admission.params import ConfigurationError, collect_params, find_param_resource
@@ -129,7 +134,7 @@ class _Dispatcher:
         # The CEL cost budget does not cover patching and merging, so mutations always run in a worker thread.
         for mutation in policy.mutations:
             try:
-                obj = await run_in_thread(policy.apply, mutation, merge_type, activation)
+                obj = await evaluate_in_thread(partial(policy.apply, mutation, merge_type), activation)
             except MutationFailed as error:
                 self._fail(policy, binding, str(error), "Invalid")
             else:

@@ -1,8 +1,11 @@
 """Apply the ApplyConfiguration and JSONPatch mutations of one MutatingAdmissionPolicy."""
 
 from collections.abc import Iterator
+from functools import partial
 from typing import Final, NamedTuple, override
 
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.status import internal_error
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -74,7 +77,7 @@ def _apply_json_patch(value: Value, obj: JsonObject, converter: GoValueConverter
 
     If a ``test`` operation fails, ``obj`` is returned unchanged. Other failures raise `MutationFailed`.
     """
-    operations = [_encode_operation(operation, converter) for operation in value]
+    operations = [_encode_operation(operation, converter, kube) for operation in value]
     try:
         return json_patch.apply_patch(deep_copy(obj), operations, kube)
     except TestFailed:
@@ -111,7 +114,7 @@ def _apply_configuration(value: Value, obj: JsonObject, type_: Type, converter: 
     return merged
 
 
-def _encode_operation(operation: Value, converter: GoValueConverter) -> JsonObject:
+def _encode_operation(operation: Value, converter: GoValueConverter, kube: KubeVersion) -> JsonObject:
     if not isinstance(operation, PatchOperation):
         raise MutationFailed("type mismatch: JSONPatchType.expression should evaluate to array of JSONPatch")
     fields = operation.fields
@@ -121,13 +124,22 @@ def _encode_operation(operation: Value, converter: GoValueConverter) -> JsonObje
     try:
         if isinstance(value := fields.get("value"), ObjectValue):
             _check_type_names(value)
-            encoded["value"] = to_struct_value(converter.convert(value))
+            go_type = "*structpb.Value" if kube.has(Feature.OBJECTS_IN_PATCH_VALUES) else "*structpb.Struct"
+            encoded["value"] = to_struct_value(converter.convert(value), go_type)
         elif "value" in fields:
-            encoded["value"] = to_patch_value(value)
+            encoded["value"] = to_patch_value(value, partial(_encode_nested_object, converter, kube))
     except (NotJson, NonStringKey) as error:
         raise MutationFailed(
             f"JSONPath valueExpression evaluated to a type that could not marshal to JSON: {error}"
         ) from error
+    return encoded
+
+
+def _encode_nested_object(converter: GoValueConverter, kube: KubeVersion, value: ObjectValue) -> Json:
+    """Convert an ``Object`` literal in a list or map. Raises `StatusError`, which no failurePolicy ignores."""
+    encoded = to_struct_value(converter.convert(value), "*structpb.Value")
+    if not kube.has(Feature.OBJECTS_IN_PATCH_VALUES):
+        raise internal_error(f"kube-apiserver {kube.release} panics at an Object in a list or map of a JSONPatch")
     return encoded
 
 

@@ -83,7 +83,12 @@ async def test_binding_to_an_invalid_node_name(api: Api, message: str | None) ->
     assert (await bind(api, "n" * 254)).body.get("message") == message
 
 
-@pytest.mark.parametrize("kube", [KubeVersion(1, 37, 2), KubeVersion(1, 37, 3)], ids=lambda kube: kube.release)
+VALIDATING = [KubeVersion(1, 35, 11), KubeVersion(1, 36, 7), KubeVersion(1, 37, 3)]
+
+
+@pytest.mark.parametrize(
+    "kube", [*VALIDATING, *(kube._replace(patch=kube.patch - 1) for kube in VALIDATING)], ids=lambda kube: kube.release
+)
 @pytest.mark.parametrize(
     ("metadata", "code", "message"),
     [
@@ -103,12 +108,12 @@ async def test_binding_to_an_invalid_node_name(api: Api, message: str | None) ->
         ({"labels": {"a": "b"}, "annotations": {"c": "d"}}, 201, None),
     ],
 )
-async def test_metadata_of_a_binding_is_validated_from_1_37_3(
+async def test_metadata_of_a_binding_is_validated_from_a_patch_release_on(
     api: Api, kube: KubeVersion, metadata: Json, code: int, message: str | None
 ) -> None:
     await create(api)
     response = await bind(api, **metadata)
-    assert (response.code, response.body.get("message")) == ((code, message) if kube.patch == 3 else (201, None))
+    assert (response.code, response.body.get("message")) == ((code, message) if kube in VALIDATING else (201, None))
     pod = (await api.request("get", "a", **PODS)).body
     assert (metadata.items() <= pod["metadata"].items()) == (response.code == 201)
 
