@@ -14,20 +14,16 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.time import OFFSET
 from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, find_kind
 from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.aggregation.client import ExtensionClient
 from crdkit.apiserver.app import Application
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.auth.authentication import Authenticator, read_token_file
-from crdkit.apiserver.auth.authorization import AlwaysAllow, Authorizer
-from crdkit.apiserver.auth.escalation import EscalationChecker
+from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
-from crdkit.apiserver.auth.rbac import RbacAuthorizer
-from crdkit.apiserver.auth.rule_resolver import RuleResolver
-from crdkit.apiserver.auth.service_accounts.key_source import STORAGE_PREFIX, KeySource
-from crdkit.apiserver.auth.service_accounts.tokens import ServiceAccountTokens
+from crdkit.apiserver.auth.service_accounts.key_source import STORAGE_PREFIX
+from crdkit.apiserver.auth.setup import AccessSetup
 from crdkit.apiserver.auth.user import MASTERS, User
 from crdkit.apiserver.controllers.crd_registration import CRDRegistrationController
 from crdkit.apiserver.controllers.manager import ControllerManager, ControllerSet, CRDControllers
@@ -42,7 +38,7 @@ from crdkit.apiserver.local_webhooks import LocalCaller
 from crdkit.apiserver.observability.metrics import Metrics
 from crdkit.apiserver.proxy.forwarding import Forwarder
 from crdkit.apiserver.proxy.middleware import ProxyFilter
-from crdkit.apiserver.resources.bootstrap.address import publish_address
+from crdkit.apiserver.resources.bootstrap.address import external_address, publish_address
 from crdkit.apiserver.resources.bootstrap.authentication_config import publish_authentication_config
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.settings import SHUTDOWN_GRACE_SECONDS, Settings
@@ -55,7 +51,7 @@ from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.options.declarations import Options
-from crdkit.options.syntax import optional_path, output_path
+from crdkit.options.syntax import output_path
 
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import Routes
@@ -121,7 +117,10 @@ class Server:
         self._backend = AsyncExitStack()
 
     async def start(self) -> Address:
-        """Open storage, write the kubeconfig and listen. On `OSError` or `StorageError`, nothing is left open."""
+        """Open storage, write the kubeconfig and listen. Nothing is left open after an error.
+
+        Raises `OSError`, `StorageError`, or `InvalidOption` for an invalid configuration file.
+        """
         settings = self._settings
         options = settings.options
         async with AsyncExitStack() as cleanup:
@@ -184,6 +183,7 @@ class Server:
             resource.reset_watch_cache(self._cache.revision)
         if self._tls is None:  # The front proxy's certificate is then published on first use too.
             await self._front_proxy.publish()
+        self._access_setup.forget_results()
         if snapshot.restore_components:
             snapshot.restore_components()
         await self._start_controllers()
@@ -202,11 +202,9 @@ class Server:
         on_close(self._cache.close)
         await self._cache.start()
 
-        authenticator = self._authenticator = self._create_authenticator()
-        rules = RuleResolver(self._cache)
-        authorizer: Authorizer = RbacAuthorizer(rules, settings.kube) if settings.rbac else AlwaysAllow()
         caller: Caller = (http_caller := HttpCaller(self._services, self._has_service, self._resolve))
         on_close(http_caller.close)
+        access = self._create_access_control(http_caller)
         if settings.local_webhooks:
             caller = LocalCaller(caller, self._services, settings.local_webhooks)
         if self._components:
@@ -215,7 +213,7 @@ class Server:
             self._cache,
             settings.kube,
             controllers=settings.controllers,
-            access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
+            access_control=access,
             conversion=ConverterFactory(self._wrap_caller(caller), stand_in=settings.conversion),
             extensions=self._extension_client(),
             options=settings.options,
@@ -224,7 +222,9 @@ class Server:
         self._crd_controllers = CRDControllers(self.registry)
         await self.registry.start(self._crd_controllers)
         on_close(self.registry.stop)
-        await publish_address(self._cache, self.registry.builtin(), tls.WILDCARD_HOSTS.get(ip, ip), port)
+        advertised = settings.options["advertise_address"] or tls.WILDCARD_HOSTS.get(ip, ip)
+        has_endpoints = settings.options["endpoint_reconciler_type"] != "none"
+        await publish_address(self._cache, self.registry.builtin(), advertised if has_endpoints else None, port)
         if self._components:
             self._components.connect(tls.WILDCARD_HOSTS.get(ip, ip), port, settings.directory)
         if self._tls is not None:
@@ -233,7 +233,7 @@ class Server:
             self._start_trace(self.trace)
         await self._start_controllers()
         on_close(self._stop_controllers)
-        self._new_application = partial(self._build_application, authenticator, authorizer)
+        self._new_application = partial(self._build_application, access.authenticator, access.authorizer)
         self.application = self._new_application()
 
     def _start_trace(self, trace: Trace) -> None:
@@ -268,8 +268,12 @@ class Server:
         return self._cache.get(f"{find_kind('v1', 'Service').prefix}{service.namespace}/{service.name}")
 
     async def _resolve(self, service: Service) -> str | None:
-        """Return the ``host:port`` of an ExternalName Service or of a program, or None. Raises `LookupError`."""
+        """Return the ``host:port`` of an endpoint, an external name or a program, or None. Raises `LookupError`."""
         entry = self._stored_service(service)
+        if entry and self._settings.options["enable_aggregator_routing"] and not self._components:
+            from crdkit.apiserver.proxy.endpoint_routing import find_endpoint
+
+            return find_endpoint(self._cache, json.decode(entry.value), service.port, self._settings.kube)
         if entry and b'"ExternalName"' in entry.value:
             spec = json.decode(entry.value)["spec"]
             if spec["type"] == "ExternalName":
@@ -340,26 +344,22 @@ class Server:
             return None
         issued = issue_client_certificate("crdkit:token", "crdkit:tokens")
         self._tls.load_verify_locations(cadata=issued.ca.decode())
-        self._authenticator.certificate_tokens[ssl.PEM_cert_to_DER_cert(issued.certificate.decode())] = token
+        authenticator = self.registry.access_control.authenticator
+        authenticator.certificate_tokens[ssl.PEM_cert_to_DER_cert(issued.certificate.decode())] = token
         return tls.KeyPair(issued.certificate, issued.key)
 
-    def _create_authenticator(self) -> Authenticator:
-        options = self._settings.options
-        key_files = [Path(file) for file in options["service_account_key_file"]]
-        keys = KeySource(self._cache, optional_path(options["service_account_signing_key_file"]), key_files)
-        front_proxy = None
-        if self._settings.request_header.client_ca_file is not None:
+    def _create_access_control(self, caller: HttpCaller) -> AccessControl:
+        settings = self._settings
+        self._access_setup = AccessSetup(settings.options, settings.kube, self._cache, caller, self._backend)
+        access = self._access_setup.create({self._address.token: ADMIN, **self._tokens})
+        if settings.request_header.client_ca_file is not None:
             from crdkit.apiserver.auth.request_header import RequestHeaderAuthenticator
 
-            front_proxy = RequestHeaderAuthenticator(self._settings.request_header, self._settings.client_ca_file)
-        key_pair = self._admin_key_pair
-        return Authenticator(
-            {self._address.token: ADMIN, **self._tokens},
-            ServiceAccountTokens(self._cache, keys, options["service_account_issuer"], OFFSET.get().now),
-            tuple(options["api_audiences"] or options["service_account_issuer"]),
-            front_proxy,
-            ssl.PEM_cert_to_DER_cert(key_pair.certificate.decode()) if key_pair else None,
-        )
+            proxy = RequestHeaderAuthenticator(settings.request_header, settings.client_ca_file)
+            access.authenticator.front_proxy = proxy
+        if key_pair := self._admin_key_pair:
+            access.authenticator.admin_certificate = ssl.PEM_cert_to_DER_cert(key_pair.certificate.decode())
+        return access
 
     async def _close(self) -> None:
         await self._backend.aclose()
@@ -373,7 +373,7 @@ class Server:
         def discovery_handler() -> PathHandler:
             from crdkit.apiserver.discovery.handler import DiscoveryHandler
 
-            host_port = self._address.url.partition("://")[2]
+            host_port = external_address(self._address.url.partition("://")[2], registry.options)
             return DiscoveryHandler(
                 registry.crds, registry.kinds(), registry.kube, address=host_port, remote=registry.remote_apis
             )

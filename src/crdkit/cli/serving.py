@@ -80,7 +80,7 @@ def _settings(flags: Options, kube: KubeVersion, directory: Path) -> Iterator[Se
     from crdkit.apiserver.settings import Settings
 
     try:
-        check_plugin_names(flags)
+        check_plugin_names(flags, kube)
         yield Settings(
             options=flags,
             directory=directory,

@@ -171,13 +171,51 @@ class ServerOptions(TypedDict, total=False):
         syntax.Seconds,
         _cluster("End a watch without timeoutSeconds after one to two times this long; 0 never does.", default="1800"),
     ]
+    watch_cache: Annotated[
+        Boolean,
+        _cluster(
+            "If false, a list at resourceVersion 0 has pages, and a watch gets no periodic bookmarks.", default=True
+        ),
+    ]
+    advertise_address: Annotated[
+        syntax.IpAddress,
+        _cluster("Address in the endpoints of the Service default/kubernetes.", described_default="the server's own"),
+    ]
+    external_hostname: Annotated[
+        syntax.Text, _cluster("Host in the server's discovery documents.", described_default="the advertised address")
+    ]
+    endpoint_reconciler_type: Annotated[
+        str,
+        Syntax("TYPE", choices=("lease", "master-count", "none")),
+        _cluster("With none, the Service default/kubernetes gets no endpoints.", default="lease"),
+    ]
 
     enable_admission_plugins: Annotated[
         Names,
         _admission("Admission plugins to add to the defaults. ServiceAccount is a default only when controllers run."),
     ]
     disable_admission_plugins: Annotated[Names, _admission("Default admission plugins to turn off.")]
+    admission_control_config_file: Annotated[
+        InputFile,
+        _admission(
+            "AdmissionConfiguration with Pod Security's defaults and exemptions, the resources that need a quota, "
+            "and the credentials for admission webhooks."
+        ),
+    ]
+    default_not_ready_toleration_seconds: Annotated[
+        syntax.SignedSeconds, _admission("How long a pod tolerates a node that is not ready.", default="300")
+    ]
+    default_unreachable_toleration_seconds: Annotated[
+        syntax.SignedSeconds, _admission("How long a pod tolerates a node that is unreachable.", default="300")
+    ]
     allow_privileged: Annotated[Boolean, _admission("Accept privileged containers.", default=True)]
+    enable_aggregator_routing: Annotated[
+        Boolean,
+        _admission(
+            "Call the Service of a webhook or an APIService at a ready endpoint, unless pods are simulated.",
+            default=False,
+        ),
+    ]
     service_resolver: Annotated[
         syntax.Services,
         _admission("Address of a Service that a webhook or an APIService refers to. Repeatable.", where=_OWN),

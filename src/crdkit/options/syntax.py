@@ -5,7 +5,7 @@ import re
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import cache, partial
-from ipaddress import IPv4Network, IPv6Network, ip_network
+from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 from os import PathLike
 from pathlib import Path
 from typing import Annotated, Any, Final, Literal, NamedTuple
@@ -239,6 +239,8 @@ Boolean = Annotated[bool, BOOLEAN]
 Version = Annotated[str | None, VERSION]
 Port = Annotated[int | None, integer("PORT", 0, _MAX_PORT)]
 Seconds = Annotated[int, integer("SECONDS", 0)]
+SignedSeconds = Annotated[int, integer("SECONDS", -(2**63), 2**63 - 1)]
+IpAddress = Annotated[str | None, Syntax("IP", validate=ip_address)]
 Duration = Annotated[float, Syntax("DURATION", (int, float), parse_duration, partial(_validate_range, 0, float("inf")))]
 Networks = Annotated[str, Syntax("CIDR[,CIDR]", validate=parse_networks)]
 PortRange = Annotated[str, Syntax("FIRST-LAST", validate=parse_port_range)]

@@ -81,4 +81,5 @@ def emulated_release(options: Mapping[str, Any], warn: Callable[[str], object]) 
         return kube
     from crdkit.apimachinery.scheme.runtime_config import configure  # noqa: PLC0415 (loads the table of kinds)
 
-    return configure(kube, options["feature_gates"], options["runtime_config"], warn)
+    disabled_plugins = options.get("disable_admission_plugins")  # The checkers have no such option.
+    return configure(kube, options["feature_gates"], options["runtime_config"], warn, disabled_plugins)

@@ -122,10 +122,10 @@ class Server(RecordingClient):
                 raise ValueError(f"{name} needs TLS")
         given = {name: value for name, value in options.items() if value is not None}
         self._options = complete({**_PRESET, **given, "http": not tls}, lambda option: option.name)
-        check_plugin_names(self._options)
         if programs := resolve_programs(self._options):  # The working directory may change before the server starts.
             self._options["exec"] = dict(programs.commands)
         self._kube = emulated_release(self._options, warnings.warn)
+        check_plugin_names(self._options, self._kube)
         self._tokens = {token: user.User(entry.name, tuple(entry.groups), entry.uid) for token, entry in users.items()}
         self._cleanup = ExitStack()
         self.timeout = timeout

@@ -17,6 +17,8 @@ from crdkit.apiserver.registry.request import Query, Request, Response, Response
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
+from crdkit.options.declarations import Options
+from crdkit.options.values import DEFAULT_OPTIONS
 from scripts.support.waiting import TIMEOUT, eventually
 
 Json = Any
@@ -157,11 +159,11 @@ def kube() -> KubeVersion:
 
 
 @asynccontextmanager
-async def running(kube: KubeVersion) -> AsyncIterator[Registry]:
+async def running(kube: KubeVersion, options: Options = DEFAULT_OPTIONS) -> AsyncIterator[Registry]:
     """Start an empty registry."""
     cache = Cache(MemoryDriver())
     await cache.start()
-    registry = Registry(cache, kube, controllers=False)
+    registry = Registry(cache, kube, controllers=False, options=options)
     await registry.start(CRDControllers(registry))
     yield registry
     await registry.stop()

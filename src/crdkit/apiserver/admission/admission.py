@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Mapping
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme import kinds
-from crdkit.apimachinery.scheme.feature_gates import is_turned_off
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.admission.configurations import Configurations
 from crdkit.apiserver.admission.context import PluginContext
 from crdkit.apiserver.admission.namespaces import Namespaces
@@ -17,6 +17,7 @@ from crdkit.apiserver.admission.prefilter import Prefilter
 from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.webhooks.caller import Caller
+from crdkit.options.declarations import Options
 
 if TYPE_CHECKING:
     from crdkit.apiserver.admission.chain import Chain
@@ -37,10 +38,11 @@ class Admission:
         authorizer: Authorizer,
         *,
         source: ParamSource,
-        disabled_plugins: Collection[str] = (),
-        has_local_webhooks: bool = False,
+        options: Options,
+        plugin_settings: Mapping[str, Any],
     ) -> None:
-        if is_turned_off("MutatingAdmissionPolicy", kube):  # Its API is still served, but its plugin does nothing.
+        disabled_plugins, has_local_webhooks = options["disable_admission_plugins"], bool(options["local_webhooks"])
+        if not is_enabled("MutatingAdmissionPolicy", kube):  # Its API is still served, but its plugin does nothing.
             disabled_plugins = (*disabled_plugins, "MutatingAdmissionPolicy")
         self.configurations = Configurations(cache, disabled_plugins)
         self.namespaces = Namespaces(cache)
@@ -50,7 +52,9 @@ class Admission:
         self.validating_prefilter = Prefilter(
             self.configurations, kinds.VALIDATING_WEBHOOKS, kinds.VALIDATING_POLICY, kinds.VALIDATING_POLICY_BINDING
         )
-        self._context = PluginContext(kube, caller, authorizer, self.namespaces, source, has_local_webhooks)
+        self._context = PluginContext(
+            kube, caller, authorizer, self.namespaces, source, has_local_webhooks, plugin_settings
+        )
 
     @cached_property
     def chain(self) -> Chain:

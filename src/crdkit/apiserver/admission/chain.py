@@ -18,6 +18,7 @@ from crdkit.apiserver.admission.policies.policy import Binding, Policy
 from crdkit.apiserver.admission.policies.validating_plugin import run_validating_policies
 from crdkit.apiserver.admission.policies.validating_policy import ValidatingPolicy
 from crdkit.apiserver.admission.reinvocation import Reinvocation
+from crdkit.apiserver.admission.webhooks.credentials import CredentialsByHost
 from crdkit.apiserver.admission.webhooks.mutating import run_mutating_webhooks
 from crdkit.apiserver.admission.webhooks.validating import run_validating_webhooks
 from crdkit.apiserver.admission.webhooks.webhook import Webhook
@@ -60,12 +61,15 @@ class _Phase[P: Policy]:
         webhook_kind: kinds.BuiltinKind,
         *,
         is_local: bool,
+        credentials: CredentialsByHost | None,
     ) -> None:
         self._policies = policies
         self._bindings = _Instances(binding_kind, lambda obj, _: Binding(obj["metadata"]["name"], obj["spec"]))
         self._webhooks = _Instances(
             webhook_kind,
-            lambda obj, kube: [Webhook(spec, kube, is_local=is_local) for spec in obj.get("webhooks") or ()],
+            lambda obj, kube: [
+                Webhook(spec, kube, credentials, is_local=is_local) for spec in obj.get("webhooks") or ()
+            ],
         )
         self._generation = -1
         self._bound: Mapping[P, Sequence[Binding]] = {}
@@ -105,12 +109,14 @@ class Chain:
             kinds.MUTATING_POLICY_BINDING,
             kinds.MUTATING_WEBHOOKS,
             is_local=context.has_local_webhooks,
+            credentials=context.settings.get("MutatingAdmissionWebhook"),
         )
         self._validating = _Phase(
             _Instances(kinds.VALIDATING_POLICY, ValidatingPolicy),
             kinds.VALIDATING_POLICY_BINDING,
             kinds.VALIDATING_WEBHOOKS,
             is_local=context.has_local_webhooks,
+            credentials=context.settings.get("ValidatingAdmissionWebhook"),
         )
 
     async def mutate(self, attributes: Attributes, reinvoke_plugins: Callable[[], Awaitable[None]] | None) -> None:

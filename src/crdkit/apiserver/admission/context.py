@@ -1,5 +1,8 @@
 """Defines `PluginContext`, which gives admission plugins the authorizer, the webhook client and other dependencies."""
 
+from collections.abc import Mapping
+from typing import Any
+
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.admission.namespaces import Namespaces
@@ -18,3 +21,5 @@ class PluginContext:
     namespaces: Namespaces
     params: ParamSource
     has_local_webhooks: bool
+    settings: Mapping[str, Any]
+    """What the configuration file sets for each plugin."""

@@ -12,7 +12,9 @@ from crdkit.apiserver.endpoints import negotiation
 from crdkit.apiserver.endpoints.messages import JSON, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.routing import method_not_allowed
 from crdkit.apiserver.observability import health
+from crdkit.apiserver.resources.bootstrap.address import external_address
 from crdkit.apiserver.resources.registry import Registry
+from crdkit.options.declarations import Options
 
 _OPENID_PATH: Final = "/.well-known/openid-configuration"
 _JWKS_PATH: Final = "/openid/v1/jwks"
@@ -40,7 +42,7 @@ class RootHandler:
             return HttpResponse(json.encode({"paths": self._paths()}))
         tokens = self._registry.access_control.authenticator.service_accounts
         if request.path in (_OPENID_PATH, _JWKS_PATH) and tokens is not None:
-            return await _openid_document(request, tokens)
+            return await _openid_document(request, tokens, self._registry.options)
         return None
 
     def _paths(self) -> list[str]:
@@ -53,14 +55,15 @@ class RootHandler:
         return sorted(paths)
 
 
-async def _openid_document(request: HttpRequest, tokens: ServiceAccountTokens) -> HttpResponse:
+async def _openid_document(request: HttpRequest, tokens: ServiceAccountTokens, options: Options) -> HttpResponse:
     """Return the OpenID configuration or key set, with which other services verify ServiceAccount tokens."""
     keys = (await tokens.keys.with_signing_key()).jwks()
     if request.path == _JWKS_PATH:
         return HttpResponse(json.encode({"keys": keys}), content_type="application/jwk-set+json")
+    address = external_address(request.headers.get(b"host"), options)
     configuration = {
         "issuer": tokens.issuers[0],
-        "jwks_uri": f"https://{request.headers.get(b'host')}{_JWKS_PATH}",
+        "jwks_uri": options["service_account_jwks_uri"] or f"https://{address}{_JWKS_PATH}",
         "response_types_supported": ["id_token"],
         "subject_types_supported": ["public"],
         "id_token_signing_alg_values_supported": sorted({key["alg"] for key in keys}),

@@ -60,6 +60,9 @@ class AdmissionPlugin:
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         """Raise `StatusError` to reject the write. ``new`` has already passed the field validation of its kind."""
 
+    async def validate_delete(self, ctx: WriteContext) -> None:
+        """Raise `StatusError` to reject the deletion of an object."""
+
 
 @record
 class _Steps:
@@ -73,6 +76,8 @@ class _Steps:
     validating_plugins: Sequence[AdmissionPlugin]
     validating: Sequence[Candidate]
     last_plugins: Sequence[AdmissionPlugin]
+    deletion_plugins: Sequence[AdmissionPlugin]
+    """These run only for a deletion, and then first."""
 
 
 @record
@@ -107,6 +112,7 @@ class AdmissionChain:
             [plugin for plugin in validators if not plugin.validates_last],
             dynamic.validating_prefilter.candidates(*write) if dynamic else (),
             [plugin for plugin in validators if plugin.validates_last],
+            [plugin for plugin in plugins if type(plugin).validate_delete is not AdmissionPlugin.validate_delete],
         )
 
 
@@ -166,6 +172,8 @@ class RequestAdmission:
 
     async def admit_delete(self, options: DeleteOptions) -> None:
         """Run mutating and validating admission for the deletion of the stored object. Raises `StatusError`."""
+        for plugin in self._steps.deletion_plugins:
+            await plugin.validate_delete(self._ctx)
         if dynamic := self._dynamic_if_selected((*self._steps.mutating, *self._steps.validating), None):
             attributes = self._attributes(None, self._old and await self._ctx.run(self._endpoint.view, self._old))
             attributes.options = {"kind": "DeleteOptions", "apiVersion": "meta.k8s.io/v1", **options.fields}

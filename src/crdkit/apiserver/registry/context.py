@@ -1,6 +1,6 @@
 """Defines `WriteContext`, the per-request state passed to each step of a write (decoding, admission, validation)."""
 
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import field
 from typing import Any, Protocol
 
@@ -32,6 +32,8 @@ class Cluster(Protocol):
     options: Options
     controllers: bool
     """Whether the built-in controllers run."""
+    plugin_settings: Mapping[str, Any]
+    """What the configuration file sets for each admission plugin, in a type of that plugin."""
 
     def resolve_kind(self, api_version: str, kind: str) -> ResourceInfo | None:
         """Return the resource that serves a kind, or None if it is not served."""

@@ -25,7 +25,7 @@ from crdkit.apiserver.registry.request import Request, Response, WatchResponse
 from crdkit.apiserver.registry.resource import Endpoint, Resource, ResourceChanged
 from crdkit.apiserver.registry.responses.cache_sweeper import sweep_periodically
 from crdkit.apiserver.registry.store import Store
-from crdkit.apiserver.resources.admission_plugins.plugins import AdmissionPlugins
+from crdkit.apiserver.resources.admission_plugins.plugins import AdmissionPlugins, load_settings
 from crdkit.apiserver.resources.apiextensions.crd_index import CRDIndex
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource
 from crdkit.apiserver.resources.bootstrap.objects import bootstrap_objects
@@ -53,6 +53,10 @@ _HANDLERS: Final[Mapping[str, _Handler]] = {
     "list": lambda store, endpoint, request: listing.list_(store, endpoint.resource, request),
     "watch": lambda store, endpoint, request: watch.watch(store, endpoint.resource, request),
 }
+
+
+class KindNotServed(LookupError):
+    """A controller has tried to use a built-in kind that is turned off."""
 
 
 class CRDReconciler(Protocol):
@@ -109,14 +113,15 @@ class Registry:
             if kind.kind != MIGRATION.kind or dict(kube.apis).get(kind.resource_path, by_default)
         ]
         self._builtin = {(kind.group, kind.version, kind.plural): self._create_resource(kind) for kind in self._kinds}
+        self.plugin_settings = load_settings(options, kube, controllers=controllers)
         self.admission = Admission(
             cache,
             kube,
             conversion.caller,
             self.access_control.authorizer,
             source=Params(cache, self.find_kind),
-            disabled_plugins=self.options["disable_admission_plugins"],
-            has_local_webhooks=bool(self.options["local_webhooks"]),
+            options=options,
+            plugin_settings=self.plugin_settings,
         )
         self.store = Store(self, kube, AdmissionChain(self.admission, AdmissionPlugins(self).for_endpoint), trace)
         self._crd_controllers: CRDReconciler | None = None
@@ -174,8 +179,10 @@ class Registry:
         return resource.info if resource else None
 
     def resource_of(self, kind: BuiltinKind) -> BuiltinResource:
-        """Return the REST resource that serves a built-in kind. Raises `KeyError` if the kind is not enabled."""
-        return self._builtin[kind.group, kind.version, kind.plural]
+        """Return the REST resource that serves a built-in kind. Raises `KindNotServed` if it is turned off."""
+        if (resource := self._builtin.get((kind.group, kind.version, kind.plural))) is None:
+            raise KindNotServed(f"{kind.resource_path} is turned off")
+        return resource
 
     def builtin(self) -> list[Resource]:
         """Return the served built-in resources."""

@@ -1,6 +1,7 @@
 """A single admission webhook: evaluating its match conditions and calling it."""
 
 import logging
+from dataclasses import replace
 from functools import cached_property
 
 from crdkit.apimachinery.gocompat.fmt import quote
@@ -15,6 +16,7 @@ from crdkit.apiserver.admission.cel.compilation import Compiler
 from crdkit.apiserver.admission.cel.evaluation import Activation, ExpressionFailed, evaluate_without_blocking
 from crdkit.apiserver.admission.cel.match_conditions import MatchConditions
 from crdkit.apiserver.admission.versioned import Objects
+from crdkit.apiserver.admission.webhooks.credentials import CredentialsByHost
 from crdkit.apiserver.admission.webhooks.review import (
     AdmissionResponse,
     InvalidResponse,
@@ -43,16 +45,20 @@ class Webhook:
     If ``is_local``, crdkit has its own CA for a Service, so the ``caBundle`` may be any placeholder.
     """
 
-    def __init__(self, spec: JsonObject, kube: KubeVersion, *, is_local: bool = False) -> None:
+    def __init__(
+        self, spec: JsonObject, kube: KubeVersion, credentials: CredentialsByHost | None, *, is_local: bool
+    ) -> None:
         self.spec = spec
         self.name: str = spec["name"]
         self.ignores_failures: bool = spec["failurePolicy"] == "Ignore"
         self._kube, self._is_local, self._was_skipped = kube, is_local, False
+        self._credentials = credentials
         self._conditions: MatchConditions | None = None
 
     @cached_property
     def _client_config(self) -> ClientConfig:
-        return ClientConfig.parse(self.spec["clientConfig"], self._kube)
+        config = ClientConfig.parse(self.spec["clientConfig"], self._kube)
+        return replace(config, credentials=self._credentials.find(config.host)) if self._credentials else config
 
     async def conditions_match(self, activation: Activation) -> bool:
         """Return whether the webhook's matchConditions hold. Raises `StatusError` (403) if they cannot be evaluated."""

@@ -71,7 +71,7 @@ async def _open_snapshot(store: Store, resource: Resource, request: Request, opt
     snapshot = await _Snapshot.resolve(store, key_prefix(resource, request, options), options)
     is_paged = options.limit > 0 or request.verb == "deletecollection"
     source = await choose_source(store.cache, resource, options, snapshot.requested, is_paged=is_paged)
-    snapshot.is_from_etcd = source.is_etcd
+    snapshot.is_from_etcd = source.is_etcd or not store.cluster.options["watch_cache"]
     if source.stale_revision is not None:
         snapshot.revision = source.stale_revision
     return snapshot

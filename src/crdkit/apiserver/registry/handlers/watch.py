@@ -68,7 +68,7 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchResp
         await health.update(store.cache)
         if health.is_unavailable:
             raise health.unavailable_error()
-    bookmarks = _BookmarkTimer(timeout) if options.bookmarks else None
+    bookmarks = _BookmarkTimer(timeout) if options.bookmarks and store.cluster.options["watch_cache"] else None
     recorder = _recorder(store, resource, request, options)
     stream = _Watch(store, resource, prefix, options, Selection(resource, options), encoder, bookmarks, recorder)
     return WatchResponse(stream.events(start), timeout)

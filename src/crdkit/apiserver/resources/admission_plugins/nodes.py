@@ -26,15 +26,19 @@ class TaintNodesByCondition(AdmissionPlugin):
 
 
 class DefaultTolerationSeconds(AdmissionPlugin):
-    """Adds five-minute tolerations for the not-ready and unreachable node taints to pods that lack them."""
+    """Adds tolerations for the not-ready and unreachable node taints to pods that lack them."""
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         tolerations = new["spec"].get("tolerations", [])
         tolerated = {item.get("key", "") for item in tolerations if item.get("effect") in (None, "NoExecute")}
+        defaults = {
+            _NOT_READY: self.cluster.options["default_not_ready_toleration_seconds"],
+            _UNREACHABLE: self.cluster.options["default_unreachable_toleration_seconds"],
+        }
         new["spec"]["tolerations"] = tolerations + [
-            {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}
-            for key in (_NOT_READY, _UNREACHABLE)
+            {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": seconds}
+            for key, seconds in defaults.items()
             if tolerated.isdisjoint((key, ""))
         ]
 

@@ -1,7 +1,7 @@
 """The ResourceQuota admission plugin, which enforces the quotas of a namespace."""
 
 import asyncio
-from typing import Final, override
+from typing import TYPE_CHECKING, Final, override
 from weakref import WeakValueDictionary
 
 from crdkit.apimachinery.gocompat import json
@@ -14,7 +14,10 @@ from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import Cluster, WriteContext
 from crdkit.apiserver.registry.field_management import APISERVER_MANAGER
 from crdkit.apiserver.registry.request import Request
-from crdkit.apiserver.resources.admission_plugins.common import rejection
+from crdkit.apiserver.resources.admission_plugins.common import list_objects, rejection
+
+if TYPE_CHECKING:
+    from crdkit.apiserver.resources.core.quota.charging import Consumer
 
 _QUOTA: Final = find_kind("v1", "ResourceQuota")
 _IGNORED: Final = ("events", "events.events.k8s.io")
@@ -28,16 +31,15 @@ class ResourceQuota(AdmissionPlugin):
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster)
         self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
+        self._limited = cluster.plugin_settings.get("ResourceQuota", ())
 
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         namespace = ctx.request.namespace
         if not ctx.info.namespaced or ctx.request.subresource not in ("", "resize"):
             return
-        if (
-            not self.cluster.cache.has_prefix(f"{_QUOTA.prefix}{namespace}/")
-            or str(ctx.info.group_resource) in _IGNORED
-        ):
+        has_quotas = self.cluster.cache.has_prefix(f"{_QUOTA.prefix}{namespace}/")
+        if not (has_quotas or self._limited) or str(ctx.info.group_resource) in _IGNORED:
             return
         if old is not None:  # An update that is repeated after a conflict may need more than its first attempt.
             ctx.request.charged_quotas = frozenset()
@@ -57,6 +59,8 @@ class ResourceQuota(AdmissionPlugin):
         resource = str(ctx.info.group_resource)
         after = charging.Consumer.of(new, resource, self.cluster.cache, ctx.info.kube)
         before = charging.Consumer.of(old, resource, self.cluster.cache, ctx.info.kube) if old else None
+        if self._limited:
+            await self._check_covered(ctx, after, before)
         updates = {}
         async for entry in time_sliced(self.cluster.cache.list(f"{_QUOTA.prefix}{ctx.request.namespace}/").entries):
             if entry.key in ctx.request.charged_quotas:
@@ -80,6 +84,15 @@ class ResourceQuota(AdmissionPlugin):
                 return False
             ctx.request.charged_quotas |= {key}
         return True
+
+    async def _check_covered(self, ctx: WriteContext, new: Consumer, old: Consumer | None) -> None:
+        from crdkit.apiserver.resources.core.quota import charging, limited  # noqa: PLC0415 (as above)
+
+        quotas, resource = await list_objects(self.cluster, _QUOTA, ctx.request.namespace), str(ctx.info.group_resource)
+        try:
+            await ctx.run(limited.check_covered, self._limited, quotas, resource, (new, old), ctx.info.kube)
+        except charging.QuotaError as error:
+            raise rejection(ctx, new.obj, str(error)) from error
 
 
 def _status_update(quota: JsonObject) -> Request:

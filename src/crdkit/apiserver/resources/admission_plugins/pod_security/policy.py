@@ -1,16 +1,17 @@
 """The Pod Security policies that the labels of a namespace select."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import METADATA
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.version import KubeVersion
 
 LABEL_PREFIX: Final = "pod-security.kubernetes.io/"
 LEVELS: Final = ("privileged", "baseline", "restricted")
+MODES: Final = ("enforce", "audit", "warn")
 _VERSION: Final = re.compile(r"latest|v1\.(0|[1-9][0-9]{0,17})")
 
 
@@ -37,26 +38,41 @@ class Policy(NamedTuple):
 
 
 PRIVILEGED: Final = Policy("privileged", "latest")
-"""The policy of a namespace without Pod Security labels."""
+"""The policy of a namespace without Pod Security labels, unless the plugin has other defaults."""
 
 
-def policy_for(labels: Mapping[str, str], mode: str) -> Policy:
-    """Return the Pod Security level and version that a namespace's labels set for ``enforce``, ``audit`` or ``warn``.
+class Settings(NamedTuple):
+    """The plugin's default policy for each mode, and what is exempt from all policies."""
 
-    The default is ``privileged:latest``, except that ``warn`` defaults to the enforced policy.
-    """
-    level, version = labels.get(LABEL_PREFIX + mode), labels.get(f"{LABEL_PREFIX}{mode}-version", "")
-    default = policy_for(labels, "enforce") if mode == "warn" and level is None else PRIVILEGED
-    if level is not None and level not in LEVELS:  # Stored while the plugin was disabled.
+    defaults: Mapping[str, Policy] = dict.fromkeys(MODES, PRIVILEGED)
+    namespaces: Collection[str] = ()
+    usernames: Collection[str] = ()
+    runtime_classes: Collection[str] = ()
+
+    def policy_for(self, labels: Mapping[str, str], mode: str) -> Policy:
+        """Return the policy of a namespace for a mode. One that enforces a level also warns about it by default."""
+        default = self.defaults[mode]
+        if mode == "warn" and LABEL_PREFIX + mode not in labels and labels.get(f"{LABEL_PREFIX}enforce") in LEVELS:
+            default = max(default, self.policy_for(labels, "enforce"), key=lambda policy: policy.strictness)
+        return labelled(labels, mode, default)
+
+
+def labelled(labels: Mapping[str, str], mode: str, default: Policy) -> Policy:
+    """Return the level and the version that labels set for a mode, with those of ``default`` for missing ones."""
+    level = labels.get(LABEL_PREFIX + mode, default.level)
+    version = labels.get(f"{LABEL_PREFIX}{mode}-version", default.version)
+    if level not in LEVELS:  # Stored while the plugin was disabled.
         level = "restricted" if mode == "enforce" else "privileged"
-    return Policy(level or default.level, version if _VERSION.fullmatch(version) else default.version)
+    return Policy(level, version if _VERSION.fullmatch(version) else "latest")
 
 
-def validate_labels(labels: Mapping[str, str]) -> Iterator[FieldError]:
+def validate_labels(
+    labels: Mapping[str, str], path_of: Callable[[str], FieldPath] = (METADATA / "labels").key
+) -> Iterator[FieldError]:
     """Validate the Pod Security labels of a namespace."""
-    for mode in ("enforce", "audit", "warn"):
+    for mode in MODES:
         level, version = LABEL_PREFIX + mode, f"{LABEL_PREFIX}{mode}-version"
         if level in labels and labels[level] not in LEVELS:
-            yield errors.invalid((METADATA / "labels").key(level), labels[level], f"must be one of {', '.join(LEVELS)}")
+            yield errors.invalid(path_of(level), labels[level], f"must be one of {', '.join(LEVELS)}")
         if version in labels and not _VERSION.fullmatch(labels[version]):
-            yield errors.invalid((METADATA / "labels").key(version), labels[version], 'must be "latest" or "v1.x"')
+            yield errors.invalid(path_of(version), labels[version], 'must be "latest" or "v1.x"')

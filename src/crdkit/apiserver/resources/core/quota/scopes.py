@@ -30,15 +30,22 @@ def in_scope(quota: JsonObject, resource: str, obj: JsonObject, kube: KubeVersio
 
     ``resource`` is the plural name of the object's kind, such as ``pods``.
     """
-    expressions = [
+    expressions = expressions_of(quota)
+    return matching(expressions, resource, obj, kube) == expressions
+
+
+def expressions_of(quota: JsonObject) -> list[JsonObject]:
+    """Return a ResourceQuota's ``scopes`` and ``scopeSelector`` as one list of expressions."""
+    return [
         *({"scopeName": name, "operator": "Exists"} for name in quota["spec"].get("scopes", ())),
         *quota["spec"].get("scopeSelector", {}).get("matchExpressions", ()),
     ]
+
+
+def matching(expressions: list[JsonObject], resource: str, obj: JsonObject, kube: KubeVersion) -> list[JsonObject]:
+    """Return those expressions of a scope selector that ``obj`` matches."""
     scopes = _scopes(resource, obj, kube) if expressions else {}
-    return all(
-        any(_matches(expression, value) for value in scopes.get(expression["scopeName"], ()))
-        for expression in expressions
-    )
+    return [item for item in expressions if any(_matches(item, value) for value in scopes.get(item["scopeName"], ()))]
 
 
 def _matches(expression: JsonObject, value: str) -> bool:
