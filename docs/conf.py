@@ -6,6 +6,8 @@ from importlib import metadata
 from sphinx.application import Sphinx
 
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions
+from crdkit.testing.envtest.apiserver_flags import OPTIONS_BY_FLAG
+from crdkit.testing.envtest.flag_table import FLAGS, Effect, Flag
 
 project = "crdkit"
 release = metadata.version("crdkit")
@@ -104,6 +106,27 @@ def _describe_option(option: Option) -> str:
     return f"### `{option.flag}`\n\n{option.help}\n\n{items}"
 
 
+def _list_flags(_app: Sphinx, name: str, source: list[str]) -> None:
+    """Add the table of kube-apiserver's flags to the page about envtest."""
+    if name == "docs/reference/envtest":
+        rows = "".join(map(_describe_flag, FLAGS.values()))
+        source[0] += f"\n| Flag | Type | Releases | Effect |\n|---|---|---|---|\n{rows}"
+
+
+def _describe_flag(flag: Flag) -> str:
+    """Return the row for a flag of kube-apiserver."""
+    if flag.effect is Effect.APPLIED:
+        effect = f"Applied as `{(OPTIONS.get(flag.becomes) or OPTIONS_BY_FLAG[flag.name]).flag}`."
+    elif flag.effect is Effect.INERT:
+        effect = f"Changes no response: it {flag.reason}."
+    else:
+        effect = f"Stops the start: {flag.reason}." + (flag.accepted.words and f" Accepted: {flag.accepted.words}.")
+    effect = re.sub(r"(?<!`)--[a-z-]+", r"`\g<0>`", effect)
+    condition = flag.companion and f" No effect without `--{flag.companion}`."
+    releases = f"up to 1.{flag.until}" if flag.until else f"from 1.{flag.since}" if flag.since else "all"
+    return f"| `--{flag.name}` | `{flag.type.name}` | {releases} | {effect}{condition} |\n"
+
+
 def setup(app: Sphinx) -> None:
     """Register the hooks of this file."""
     app.connect("sphinx-click-process-epilog", _format_examples)
@@ -114,3 +137,4 @@ def setup(app: Sphinx) -> None:
     app.connect("autodoc-process-signature", _hide_constructors)
     app.connect("source-read", _hide_readme)
     app.connect("source-read", _list_server_options)
+    app.connect("source-read", _list_flags)

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.cli import serving
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, Options, ServerOptions, options_of
 from crdkit.options.syntax import FLAG
@@ -17,6 +17,8 @@ from crdkit.options.values import DEFAULT_OPTIONS
 from crdkit.simulation.programs.options import resolve_commands
 from crdkit.testing import Server
 from crdkit.testing.envtest import apiserver_flags, assets
+from crdkit.testing.envtest.apiserver_flags import OPTIONS_BY_FLAG
+from crdkit.testing.envtest.flag_table import FLAGS
 from crdkit.testing.plugin import fixtures
 from tests.support.cli.commands import crdkit
 
@@ -29,6 +31,9 @@ TEXTS = {
     "NAME.NAMESPACE=HOST:PORT": "a.b=localhost:80",
     "DURATION": "77s",
     "CIDR[,CIDR]": "10.7.0.0/16",
+    "IP": "192.0.2.7",
+    "ADDRESS": "192.0.2.7",
+    "TYPE": "none",
     "FIRST-LAST": "7-77",
     "NAME,...": "LimitRanger",
     "MODE": "AlwaysAllow",
@@ -148,8 +153,11 @@ def test_envtest(option: Option, started: list[Options], monkeypatch: pytest.Mon
 
 @each_option(EntryPoint.KUBE_APISERVER)
 def test_stand_in(option: Option, started: list[Options]) -> None:
-    flags = {option.upstream_name or option.flag.removeprefix("--"): [text_of(option)]}
-    run_command("serve", *apiserver_flags.translate(flags, pytest.fail), *arguments(with_needs(option)[1:]))
+    flags = [f"--{name}={text_of(other)}" for name, other in OPTIONS_BY_FLAG.items() if other in with_needs(option)]
+    companion = OPTIONS_BY_FLAG.get(FLAGS[option.upstream_name or option.flag.removeprefix("--")].companion)
+    values = apiserver_flags.parse([*arguments([companion] if companion else []), *flags], DEFAULT)
+    own = [other for other in with_needs(option) if EntryPoint.KUBE_APISERVER not in other.where]
+    run_command("serve", *apiserver_flags.translate(values, DEFAULT, DEFAULT), *arguments(own))
     check_arrival(option, started[0])
 
 

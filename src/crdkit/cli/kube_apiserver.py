@@ -1,7 +1,7 @@
 """The program that envtest starts as ``kube-apiserver``. It translates the flags and runs ``crdkit serve``."""
 
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import ExitStack
 from tempfile import TemporaryDirectory
 
@@ -10,10 +10,8 @@ import click
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cli import standard_streams
 from crdkit.cli.commands.serve import serve
-from crdkit.options.declarations import OPTIONS
-from crdkit.options.syntax import split_lists
-from crdkit.testing.envtest import apiserver_flags, etcd, flag_aliases, go_flags
-from crdkit.testing.envtest.stand_in import StandIn
+from crdkit.testing.envtest import apiserver_flags, etcd, flag_aliases
+from crdkit.testing.envtest.stand_in import HELP, StandIn
 
 
 def main(arguments: Sequence[str]) -> None:
@@ -33,24 +31,21 @@ def main(arguments: Sequence[str]) -> None:
 
 
 def _serve(kube: KubeVersion, user_options: Sequence[str], suite_arguments: Sequence[str], stand_in: StandIn) -> None:
-    flags, positional = go_flags.parse(suite_arguments)
-    if any(positional):
-        raise click.UsageError(f"unexpected arguments: {' '.join(positional)}")
-
-    def ignore(flag: str) -> None:
-        stand_in.report(f"ignoring unsupported flag {flag}")
-
-    etcd_servers = split_lists(flags.pop("etcd-servers", []))
     try:
-        served = flag_aliases.emulated_version(flags.pop("emulated-version", []), kube, stand_in.report)
-        translated = list(apiserver_flags.translate(flags, ignore))
+        flags = apiserver_flags.parse(suite_arguments, kube)
+        if flags.get("help") or flags.get("version") == "true":
+            sys.stdout.write(f"{HELP}\n" if flags.get("help") else f"Kubernetes {kube.git_version}\n")
+            return
+        served = flag_aliases.emulated_version(flags.get("emulated-version", []), kube, stand_in.report)
+        apiserver_flags.check(flags, kube)
+        overridden = {option.partition("=")[0] for option in user_options}
+        translated = list(apiserver_flags.translate(flags, kube, served, overridden))
     except ValueError as error:
         raise click.ClickException(str(error)) from error
     if served != kube:
         stand_in.report(f"serving Kubernetes {served.release} from --emulated-version")
     with ExitStack() as cleanup:
-        suite_options = [*_storage_options(etcd_servers, cleanup), *translated]
-        options = [*_usable_options(suite_options, user_options, stand_in), *user_options]
+        options = [*_with_storage(translated, flags["etcd-servers"], cleanup), *user_options]
         if trace_file := stand_in.trace_file():
             options.append(f"--trace-file={trace_file}")
         defaults = {"kube_version": served}
@@ -59,28 +54,17 @@ def _serve(kube: KubeVersion, user_options: Sequence[str], suite_arguments: Sequ
         )
 
 
-def _usable_options(suite_options: Sequence[str], user_options: Sequence[str], stand_in: StandIn) -> Iterator[str]:
-    """Yield the suite's options, but report and drop each that needs a missing one. kube-apiserver ignores those."""
-    needs = {option.flag: [OPTIONS[name].flag for name in option.needs] for option in OPTIONS.values()}
-    present = {argument.partition("=")[0] for argument in (*suite_options, *user_options)}
-    for argument in suite_options:
-        if missing := [flag for flag in needs[argument.partition("=")[0]] if flag not in present]:
-            stand_in.report(f"ignoring {argument}, which has no effect without {missing[0]}")
-        else:
-            yield argument
-
-
-def _storage_options(etcd_servers: list[str], cleanup: ExitStack) -> list[str]:
-    if not etcd_servers:
-        raise click.UsageError("--etcd-servers must be specified")
+def _with_storage(options: list[str], etcd_servers: list[str], cleanup: ExitStack) -> list[str]:
+    """Add the options for the suite's etcd. Its stand-in has neither keys nor TLS, so the options for those go."""
     try:
         directory = etcd.find_data_directory(etcd_servers[0])
     except (OSError, ValueError) as error:
         raise click.ClickException(f"cannot reach etcd at {etcd_servers[0]}: {error}") from error
     if directory is not None:
-        return [f"--data-dir={directory}", "--unsafe-no-fsync"]
+        others = [option for option in options if not option.startswith("--etcd-")]
+        return [f"--data-dir={directory}", "--unsafe-no-fsync", *others]
     temporary = cleanup.enter_context(TemporaryDirectory(prefix="crdkit-"))
-    return [f"--data-dir={temporary}", f"--etcd-endpoints={','.join(etcd_servers)}"]
+    return [f"--data-dir={temporary}", f"--etcd-endpoints={','.join(etcd_servers)}", *options]
 
 
 if __name__ == "__main__":

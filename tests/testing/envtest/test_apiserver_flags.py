@@ -1,111 +1,165 @@
-"""The translation of kube-apiserver's flags."""
+"""The parsing, validation and translation of kube-apiserver's flags."""
 
+import os
+import re
+import shlex
 from pathlib import Path
 
 import pytest
 
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
-from crdkit.apiserver.resources.admission_plugins.plugins import IMPLEMENTED
-from crdkit.testing.envtest import apiserver_flags, flag_aliases, go_flags
+from crdkit.apiserver.observability.audit_policy import AuditPolicy
+from crdkit.apiserver.resources.admission_plugins.plugins import known_plugins
+from crdkit.testing.envtest import apiserver_flags, flag_aliases
+
+KUBE = KubeVersion(1, 36, 0)
+REQUIRED = (
+    "--etcd-servers=e --service-account-issuer=i --service-account-key-file=k --service-account-signing-key-file=k"
+)
 
 
-def translate(command_line: str) -> tuple[list[str], list[str]]:
-    unsupported: list[str] = []
-    flags, _ = go_flags.parse(command_line.split())
-    return list(apiserver_flags.translate(flags, unsupported.append)), unsupported
+def translate(command_line: str, kube: KubeVersion = KUBE, overridden: tuple[str, ...] = ()) -> list[str]:
+    values = apiserver_flags.parse(shlex.split(f"{REQUIRED} {command_line}"), kube)
+    apiserver_flags.check(values, kube)
+    return list(apiserver_flags.translate(values, kube, kube, overridden))
+
+
+def values_of(flag: str, options: list[str]) -> list[str]:
+    return [option.partition("=")[2] for option in options if option.startswith(f"{flag}=")]
 
 
 @pytest.mark.parametrize(
-    ("command_line", "option"),
+    ("command_line", "flag", "values"),
     [
-        ("--secure-port=1", "--port=1"),
-        ("--secure_port 1", "--port=1"),
-        ("--token-auth-file=a=b.csv", "--token-file=a=b.csv"),
-        ("--allow-privileged --v 2", "--allow-privileged=true"),
-        ("--authorization-mode=RBAC,AlwaysAllow", "--authorization-mode=AlwaysAllow"),
-        ("--audit-log-path -", "--audit-log-path=-"),
-        ("", "--allow-privileged=false"),
-        ("", "--authorization-mode=AlwaysAllow"),
-        ("--disable-admission-plugins=", "--enable-admission-plugins=ServiceAccount"),
+        ("--secure-port=1 --secure_port 0x10", "--port", ["16"]),
+        ("--min-request-timeout=010", "--min-request-timeout", ["8"]),
+        ("--token-auth-file=a=b.csv", "--token-file", ["a=b.csv"]),
+        ("--token-auth-file --v", "--token-file", ["--v"]),
+        ("--token-auth-file=a --token-auth-file=", "--token-file", []),
+        ("--allow-privileged --v 2", "--allow-privileged", ["true"]),
+        ("--authorization-mode=RBAC --authorization-mode=Node", "--authorization-mode", ["RBAC,Node"]),
+        ("--api-audiences=a,'\"b\"' --api-audiences=c", "--api-audiences", ["a", "b", "c"]),
+        ("--oidc-required-claim=a=b,c", "--oidc-required-claim", ["a=b,c"]),
+        ("--event-ttl=1.5s", "--event-ttl", ["1500000000ns"]),
+        ("--service-node-port-range=10+5", "--service-node-port-range", ["10-15"]),
+        ("--service-node-port-range=10", "--service-node-port-range", ["10-10"]),
+        ("--audit-log-path -", "--audit-log-path", ["-"]),
+        ("--audit-policy-file=a.yaml", "--audit-log-path", [os.devnull]),
+        ("", "--allow-privileged", ["false"]),
+        ("", "--anonymous-auth", []),
+        ("", "--authorization-mode", ["AlwaysAllow"]),
+        ("--authorization-config=a", "--authorization-mode", []),
+        ("--disable-admission-plugins=", "--enable-admission-plugins", ["ServiceAccount"]),
+        ("--disable-admission-plugins=ServiceAccount", "--enable-admission-plugins", []),
     ],
 )
-def test_supported_flags_and_defaults(command_line: str, option: str) -> None:
-    options, unsupported = translate(command_line)
-    assert option in options
-    assert unsupported == []
+def test_applied_flags_and_defaults(command_line: str, flag: str, values: list[str]) -> None:
+    assert values_of(flag, translate(command_line)) == values
 
 
 @pytest.mark.parametrize(
-    "flag", ["--max-requests-inflight=800", "-v=4", "--anonymous-auth", "--anonymous-auth=1", "--feature-gates="]
-)
-def test_flags_without_effect_are_dropped_silently(flag: str) -> None:
-    assert translate(flag) == translate("")
-
-
-@pytest.mark.parametrize(
-    "flag",
+    "command_line",
     [
-        "--anonymous-auth=false",
-        "--enable-admission-plugins=ImagePolicyWebhook",
-        "--never-heard-of=true",
+        "-v4 -v=4 -v 4 --vmodule=a*=1, -hv1 '' --",
+        "--max-requests-inflight=800 --max-mutating-requests-inflight=0 --request-timeout=1m --goaway-chance=.01",
+        "--feature-gates= --cors-allowed-origins= --bind-address= --service-node-port-range=",
+        "--enable-garbage-collector --tls-min-version=VersionTLS12 --etcd-compaction-interval=300s",
+        "--kubelet-preferred-address-types=InternalIP --watch-cache-sizes=pods#100 --log-json-info-buffer-size=0",
+        "--audit-log-format=legacy --audit-log-maxage=-1 --audit-webhook-config-file=a",
+        "--requestheader-allowed-names=a --proxy-client-key-file=a --authentication-token-webhook-version=v1",
     ],
 )
-def test_other_flags_are_reported(flag: str) -> None:
-    assert translate(flag) == (translate("")[0], [flag])
-
-
-def test_the_supported_items_of_a_list_still_apply() -> None:
-    options, unsupported = translate("--authorization-mode=Node,RBAC --disable-admission-plugins=Foo,ServiceAccount")
-    assert {"--authorization-mode=RBAC", "--disable-admission-plugins=ServiceAccount"} <= set(options)
-    assert unsupported == ["--authorization-mode=Node", "--disable-admission-plugins=Foo"]
-
-
-def test_audit_flags_and_optional_plugins_apply() -> None:
-    flags = ["--audit-policy-file=a.yaml", "--enable-admission-plugins=OwnerReferencesPermissionEnforcement"]
-    options, unsupported = translate(" ".join([*flags, "--audit-log-format=json", "--audit-log-maxage=0"]))
-    assert set(flags) <= set(options)
-    assert unsupported == []
-
-
-def plugins(options: list[str], switch: str) -> set[str]:
-    return {option.partition("=")[2] for option in options if option.startswith(f"--{switch}-admission-plugins=")}
-
-
-@pytest.mark.parametrize("names", ["", "AlwaysAdmit", "ServiceAccount,LimitRanger", "ValidatingAdmissionWebhook"])
-def test_admission_control_names_all_plugins_that_run(names: str) -> None:
-    options, unsupported = translate(f"--admission-control={names}")
-    named = set(filter(None, names.split(",")))
-    assert (plugins(options, "enable"), plugins(options, "disable"), unsupported) == (named, IMPLEMENTED - named, [])
-
-
-def test_admission_control_can_be_repeated_and_reports_a_missing_plugin() -> None:
-    options, unsupported = translate("--admission-control=Priority,AlwaysDeny --admission-control=LimitRanger")
-    assert plugins(options, "enable") == {"Priority", "LimitRanger"}
-    assert unsupported == ["--enable-admission-plugins=AlwaysDeny"]
-
-
-def test_authorization_config_selects_the_mode(tmp_path: Path) -> None:
-    path = tmp_path / "config.yaml"
-    path.write_text("authorizers: [{type: Node, name: node}, {type: RBAC, name: rbac}]")
-    assert translate(f"--authorization-config={path}") == translate("--authorization-mode=Node,RBAC")
-    path.write_text("authorizers: []")
-    with pytest.raises(ValueError, match="needs a list of authorizers"):
-        translate(f"--authorization-config={path}")
+def test_flags_without_effect(command_line: str) -> None:
+    assert translate(command_line) == translate("")
 
 
 @pytest.mark.parametrize(
     ("command_line", "message"),
     [
+        ("--never_heard-of=true", "unknown flag: --never_heard-of"),
+        ("--watch-cache-max-events=0", "unknown flag"),
+        ("-secure-port=1", "unknown shorthand flag: 's' in -secure-port=1"),
+        ("--=1", "bad flag syntax"),
+        ("--anonymous-auth false", 'does not take any arguments, got ["false"]'),
+        ("--event-ttl", "flag needs an argument: --event-ttl"),
+        ("-v=x", 'invalid argument "x" for "-v, --v" flag: strconv.ParseUint'),
+        ("--profiling=", "strconv.ParseBool"),
+        ("--secure-port=09", "invalid syntax"),
+        ("--kubelet-port=-1", "strconv.ParseUint"),
+        ("--tls-curve-preferences=4294967296", "value out of range"),
+        ("--bind-address=localhost", "failed to parse IP"),
+        ("--api-audiences='a\"b'", "parse error"),
+        ("--service-node-port-range=a", "unable to parse port range"),
+        ("--service-node-port-range=1-70000", "cannot be greater than 65535"),
+        ("--service-node-port-range=2-1", "cannot be less than start port"),
+        ("--secure-port=0", "--secure-port must be between 1 and 65535"),
+        ("--service-account-signing-key-file=", "--service-account-signing-key-file must be specified"),
+        ("--service-account-issuer=i", "already specified"),
+        ("--coordinated-leadership-retry-period=10s", "renew-deadline must be greater"),
+        ("--max-requests-inflight=0 --max-mutating-requests-inflight=0", "something positive"),
+        ("--runtime-config=api/all=false", "conflicts with --enable-priority-and-fairness"),
+        ("--advertise-address=::1", "must match public address family"),
+        ("--audit-log-path=- --audit-log-truncate-max-batch-size=1", "max-event-size must be positive, and at most"),
+        ("--audit-log-path=- --audit-log-mode=batch --audit-log-batch-throttle-enable", "qps must be positive"),
+        ("--logging-format=json --vmodule=a=1", "only supported for the text"),
+        ("--logging-format=json --feature-gates=AllBeta=false", "LoggingBetaOptions"),
+        ("--log-json-split-stream", "LoggingAlphaOptions"),
+        ("--log-flush-frequency=0", "must be positive"),
+        ("--requestheader-uid-headers=X-Id", "X-Remote-Uid"),
         ("--admission-control=Priority --enable-admission-plugins=LimitRanger", "mutually exclusive"),
         ("--admission-control= --disable-admission-plugins=", "mutually exclusive"),
         ("--admission-control=Foo", 'admission-control plugin "Foo" is unknown'),
-        ("--authorization-config=a --authorization-mode=RBAC", "can not be specified when --authorization-mode"),
-        ("--authorization-config=absent", "No such file"),
+        ("--encryption-provider-config=a", "is not supported: crdkit does not encrypt stored objects"),
+        ("--request-timeout=5s", "(accepted: 1m and more)"),
+        ("--watch-cache-sizes=pods#0", "is not supported"),
+        ("--audit-log-path=- --audit-log-format=legacy", "is not supported"),
     ],
 )
-def test_flags_with_which_kube_apiserver_does_not_start(command_line: str, message: str) -> None:
-    with pytest.raises(ValueError, match=message):
+def test_flags_that_stop_the_start(command_line: str, message: str) -> None:
+    with pytest.raises(ValueError, match=re.escape(message)):
         translate(command_line)
+
+
+def test_a_front_proxy_needs_names_if_it_shares_a_ca_with_clients(tmp_path: Path) -> None:
+    for name, bodies in (("clients", "ab"), ("proxies", "bc"), ("others", "c")):
+        (tmp_path / name).write_text("".join(f"-----BEGIN X-----\n{body}\n-----END X-----\n" for body in bodies))
+    flags = f"--client-ca-file={tmp_path}/clients --requestheader-client-ca-file={tmp_path}"
+    translate(f"{flags}/others")
+    translate(f"{flags}/proxies --requestheader-allowed-names=a")
+    translate(f"{flags}/proxies", KubeVersion(1, 34))
+    with pytest.raises(ValueError, match="overlapping certificates"):
+        translate(f"{flags}/proxies")
+
+
+def test_an_older_release_has_the_flags_and_plugins_that_its_envtest_passes() -> None:
+    old = KubeVersion.parse("1.23", lambda _: None)
+    assert translate("--insecure-port=0", old) == translate("", old)
+    assert "SecurityContextDeny" in known_plugins(old)
+
+
+def test_an_audit_log_without_a_policy_stays_empty_unless_it_is_the_users() -> None:
+    (policy,) = values_of("--audit-policy-file", translate("--audit-log-path=a"))
+    AuditPolicy.load(Path(policy))
+    assert values_of("--audit-policy-file", translate("--audit-log-path=a", overridden=("--audit-log-path",))) == []
+
+
+def test_the_certificate_in_cert_dir_is_a_default(tmp_path: Path) -> None:
+    assert translate(f"--cert-dir={tmp_path}") == translate("")
+    (tmp_path / "apiserver.crt").touch()
+    assert values_of("--tls-private-key-file", translate(f"--cert-dir={tmp_path}")) == [f"{tmp_path}/apiserver.key"]
+    assert values_of("--tls-private-key-file", translate(f"--cert-dir={tmp_path} --tls-cert-file=a")) == []
+
+
+@pytest.mark.parametrize("names", ["", "AlwaysAdmit", "ServiceAccount,LimitRanger", "ValidatingAdmissionWebhook"])
+def test_admission_control_names_all_plugins_that_run(names: str) -> None:
+    options, named = translate(f"--admission-control={names}"), set(filter(None, names.split(",")))
+    assert set(values_of("--enable-admission-plugins", options)) == named
+    assert set(values_of("--disable-admission-plugins", options)) == known_plugins(KUBE) - named
+
+
+def test_a_server_knows_its_own_plugins_while_it_emulates_another_release() -> None:
+    values = {"disable-admission-plugins": ["PodResizeValidator", "Priority"]}
+    assert flag_aliases.admission_plugins(values, KUBE, KubeVersion(1, 35))["disable-admission-plugins"] == ["Priority"]
 
 
 @pytest.mark.parametrize(("values", "served"), [([], "1.34"), (["1.34"], "1.34"), (["kube=1.33"], "1.33")])

@@ -116,14 +116,25 @@ def test_pending_requests_do_not_fail_the_stop(plane: ControlPlane) -> None:
             assert apiserver.wait(ENVTEST_STOP_TIMEOUT) == 0
 
 
-def test_unsupported_flags_and_start_up_errors_are_reported(plane: ControlPlane) -> None:
+@pytest.mark.parametrize(
+    ("flag", "message"),
+    [
+        ("--foo=true", "unknown flag: --foo"),
+        ("--cors-allowed-origins=.*", "--cors-allowed-origins is not supported: crdkit sends no CORS headers"),
+        (
+            "--enable-admission-plugins=AlwaysPullImages",
+            "these admission plugins are not implemented: AlwaysPullImages",
+        ),
+    ],
+)
+def test_start_up_errors_are_reported(plane: ControlPlane, flag: str, message: str) -> None:
     plane.start_etcd()
-    flags = "--foo=true", "--feature-gates=PodLogsQuerySplitStreams=true", "--runtime-config=foo/v1"
-    assert plane.start_apiserver(*flags).wait(TIMEOUT) == 2
-    flag, gate, error = plane.messages().splitlines()
-    assert flag == "crdkit envtest: kube-apiserver: ignoring unsupported flag --foo=true"
-    assert gate.endswith("does not validate their fields: PodLogsQuerySplitStreams")
-    assert "foo/v1 has not been registered" in error
+    assert plane.start_apiserver(flag).wait(TIMEOUT) == 1
+    assert plane.messages() == f"crdkit envtest: kube-apiserver: error: {message}"
+
+
+def test_the_version_is_printed(plane: ControlPlane) -> None:
+    assert subprocess.check_output([plane.assets / "kube-apiserver", "--version"], text=True) == "Kubernetes v1.34.3\n"
 
 
 def test_watches_end_after_the_min_request_timeout(plane: ControlPlane) -> None:

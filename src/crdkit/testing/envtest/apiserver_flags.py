@@ -1,121 +1,79 @@
-"""Translates kube-apiserver's flags into options of ``crdkit serve``."""
+"""Checks kube-apiserver's command line against the table of flags, and translates it into options of ``crdkit serve``.
 
-from collections.abc import Callable, Iterator, Mapping
+Each function raises `ValueError` if the real server would not start, or if crdkit cannot behave as it would.
+"""
+
+import os
+from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
-from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
-from crdkit.options.declarations import EntryPoint, Option, options_of
-from crdkit.options.syntax import BOOLEANS, FLAG, split_lists
-from crdkit.options.values import DEFAULT_OPTIONS
-from crdkit.testing.envtest import flag_aliases
-from crdkit.testing.envtest.go_flags import Flags
+from crdkit.apimachinery.gocompat.fmt import quote
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.options.declarations import EntryPoint, options_of
+from crdkit.testing.envtest import flag_aliases, flag_rules, pflag
+from crdkit.testing.envtest.flag_table import FLAGS, SHORTHANDS, Effect, Flag, flags_of
+from crdkit.testing.envtest.pflag import Values
 
-_DEFAULTS: Final[Flags] = {
-    "allow-privileged": ["false"],
-    "authorization-mode": ["AlwaysAllow"],
-    "service-cluster-ip-range": ["10.0.0.0/24"],
-}
-"""The defaults of kube-apiserver that differ from crdkit's. The bind address deliberately stays loopback."""
-
-_SUPPORTED: Final = {
+OPTIONS_BY_FLAG: Final = {
     option.upstream_name or option.flag.removeprefix("--"): option for option in options_of(EntryPoint.KUBE_APISERVER)
 }
-_IGNORED: Final = """
-    advertise-address audit-log-maxage audit-log-maxbackup audit-log-maxsize contention-profiling
-    default-watch-cache-size delete-collection-workers enable-aggregator-routing enable-priority-and-fairness
-    endpoint-reconciler-type external-hostname goaway-chance http2-max-streams-per-connection log-flush-frequency
-    logging-format logtostderr max-mutating-requests-inflight max-requests-inflight profiling shutdown-delay-duration
-    shutdown-send-retry-after shutdown-watch-termination-grace-period storage-backend storage-media-type v vmodule
-    watch-cache watch-cache-sizes
-"""
-"""Flags for logging, performance and deployment, which are dropped without a warning."""
-_BUILT_IN: Final = {
-    "audit-log-format": "json",
-    "audit-log-version": "audit.k8s.io/v1",
-    "anonymous-auth": "true",
-    "enable-garbage-collector": "true",
-    "insecure-port": "0",
-    "kubelet-preferred-address-types": "InternalIP",
+_DEFAULTS: Final = {"allow-privileged": False, "service-cluster-ip-range": "10.0.0.0/24"}
+"""The defaults of kube-apiserver that differ from crdkit's. The bind address deliberately stays loopback."""
+_AUDITING_OFF: Final = {
+    "audit-log-path": os.devnull,
+    "audit-policy-file": str(Path(__file__).with_name("no_audit_events.yaml")),
 }
-"""Flags that are dropped without a warning if they have these values, which match what crdkit always does."""
-_ALIASES: Final[Mapping[str, Callable[[Flags], Flags]]] = {
-    "admission-control": flag_aliases.admission_control,
-    "authorization-config": flag_aliases.authorization_config,
-}
-"""Flags that stand for others, each with a function that returns those."""
-_LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {
-    "enable-admission-plugins": lambda names: check_plugin_names(DEFAULT_OPTIONS | {"enable_admission_plugins": names}),
-    "disable-admission-plugins": lambda names: check_plugin_names(
-        DEFAULT_OPTIONS | {"disable_admission_plugins": names}
-    ),
-}
-"""Flags that take lists, each with a function that raises `ValueError` for an unsupported item."""
+"""With only one of these flags, kube-apiserver opens that file and logs nothing. These values do the same."""
 
 
-def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator[str]:
-    """Translate kube-apiserver flags into ``crdkit serve`` options.
+def parse(arguments: Iterable[str], kube: KubeVersion) -> Values:
+    """Return the values of the flags on the command line of a release's kube-apiserver."""
+    values, positional = pflag.parse(arguments, {flag.name: flag.type for flag in flags_of(kube)}, SHORTHANDS)
+    if any(positional):
+        raise ValueError(f'"kube-apiserver" does not take any arguments, got [{" ".join(map(quote, positional))}]')
+    return values
 
-    ``on_unsupported`` is called with each ``--flag=value`` that has no equivalent and might matter to a test.
-    Raises `ValueError` for flags with which kube-apiserver would not start.
+
+def check(values: Values, kube: KubeVersion) -> None:
+    """Raise `ValueError` with all reasons for which the server does not start."""
+    problems = [problem for name, value in _in_effect(values).items() if (problem := _problem(FLAGS[name], value))]
+    if problems := [*problems, *flag_rules.problems(_DEFAULTS | _non_empty(values), kube)]:
+        raise ValueError("; ".join(problems))
+
+
+def _problem(flag: Flag, value: Any) -> str:
+    if not flag.valid.has(value):
+        return f"--{flag.name} must be {flag.valid.words}"
+    if flag.effect is not Effect.STOPS or flag.accepted.has(value):
+        return ""
+    exception = f" (accepted: {flag.accepted.words})" if flag.accepted.words else ""
+    return f"--{flag.name} is not supported: {flag.reason}{exception}"
+
+
+def _non_empty(values: Values) -> Values:
+    return {name: value for name, value in values.items() if value not in ("", [])}
+
+
+def _in_effect(values: Values) -> Values:
+    given = _non_empty(values)
+    return {name: value for name, value in given.items() if (FLAGS[name].companion or name) in given}
+
+
+def translate(
+    values: Values, kube: KubeVersion, served: KubeVersion, overridden: Collection[str] = ()
+) -> Iterator[str]:
+    """Yield the options for the flags that the kube-apiserver of ``kube`` gets when it emulates ``served``.
+
+    ``overridden`` has the options that the user passes to ``crdkit serve`` in addition, such as ``--token-file``.
     """
-    flags = _DEFAULTS | _without_aliases(flags)
-    yield from _certificate_options(flags.pop("cert-dir", []))
-    yield _authorization_option(split_lists(flags.pop("authorization-mode")), on_unsupported)
-    if "ServiceAccount" not in split_lists(flags.get("disable-admission-plugins", [])):
-        yield "--enable-admission-plugins=ServiceAccount"
-    for name, values in flags.items():
-        for value in split_lists(values) if name in _LIST_VALIDATORS else values:
-            if _is_supported(name, value):
-                yield from _arguments(_SUPPORTED[name], value)
-            elif value and name not in _IGNORED.split() and not _is_built_in(name, value):
-                on_unsupported(f"--{name}={value}")
-
-
-def _without_aliases(flags: Flags) -> Flags:
-    result = {name: values for name, values in flags.items() if name not in _ALIASES}
-    for name, rewrite in _ALIASES.items():
-        if name in flags:
-            result |= rewrite(flags)
-    return result
-
-
-def _is_built_in(name: str, value: str) -> bool:
-    built_in = _BUILT_IN.get(name)
-    return value == built_in or (built_in == "true" and BOOLEANS.get(value, False))
-
-
-def _arguments(option: Option, value: str) -> Iterator[str]:
-    """Yield the argument that gives an option a value. Unlike in Go, a flag that is on or off takes no value."""
-    if option.syntax is not FLAG or value not in BOOLEANS:
-        yield f"{option.flag}={value}"
-    elif BOOLEANS[value]:
-        yield option.flag
-    elif option.negative_flag:
-        yield option.negative_flag
-
-
-def _is_supported(name: str, value: str) -> bool:
-    if name not in _LIST_VALIDATORS:
-        return bool(value) and name in _SUPPORTED  # An empty value leaves a flag unset.
-    try:
-        _LIST_VALIDATORS[name]((value,))
-    except ValueError:
-        return False
-    return True
-
-
-def _certificate_options(cert_dirs: list[str]) -> Iterator[str]:
-    """Translate kube-apiserver's ``--cert-dir`` into TLS options for ``crdkit serve``, if it holds apiserver.crt."""
-    if cert_dirs and (certificate := Path(cert_dirs[-1], "apiserver.crt")).exists():
-        yield f"--tls-cert-file={certificate}"
-        yield f"--tls-private-key-file={certificate.with_suffix('.key')}"
-
-
-def _authorization_option(modes: list[str], on_unsupported: Callable[[str], object]) -> str:
-    if "AlwaysAllow" in modes:
-        return "--authorization-mode=AlwaysAllow"
-    for mode in modes:
-        if mode != "RBAC":
-            on_unsupported(f"--authorization-mode={mode}")
-    return "--authorization-mode=RBAC"
+    given = _in_effect(values)
+    defaults = _DEFAULTS | flag_aliases.certificate(given)
+    if "authorization-config" not in given and "--authorization-config" not in overridden:
+        defaults["authorization-mode"] = ["AlwaysAllow"]
+    if given.keys() & _AUDITING_OFF.keys() and "--audit-log-path" not in overridden:
+        defaults |= _AUDITING_OFF
+    for name, value in (defaults | given | flag_aliases.admission_plugins(values, kube, served)).items():
+        if option := OPTIONS_BY_FLAG.get(name):
+            texts = list(map(FLAGS[name].type.format, value if isinstance(value, list) else [value]))
+            yield from (f"{option.flag}={text}" for text in (texts if option.syntax.collection else [",".join(texts)]))

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.testing.envtest.stand_in import PARENT_VARIABLE
+from crdkit.testing.envtest.stand_in import HELP, PARENT_VARIABLE
 
 _VERSIONS: Final = "k8s"
 """The subdirectory in which a suite looks for its version. It is read-only, so that no real server is downloaded."""
@@ -105,7 +105,7 @@ def _script(module: str, *arguments: str) -> str:
     """
     return f"""#!/bin/sh
 case "$1" in -h | --help)
-    echo "This program is a stand-in for tests. See: crdkit envtest --help"
+    echo "{HELP}"
     exit 0
 esac
 export {PARENT_VARIABLE}="$PPID"

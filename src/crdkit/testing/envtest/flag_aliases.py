@@ -7,45 +7,38 @@ import re
 from collections.abc import Callable
 from pathlib import Path
 
-from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apiserver.resources.admission_plugins.plugins import IMPLEMENTED, UNIMPLEMENTED
+from crdkit.apiserver.resources.admission_plugins.plugins import known_plugins
 from crdkit.options.syntax import split_lists
-from crdkit.testing.envtest.go_flags import Flags
+from crdkit.testing.envtest.pflag import Values
+
+_ALL, _ENABLED, _DISABLED = "admission-control", "enable-admission-plugins", "disable-admission-plugins"
 
 
-def admission_control(flags: Flags) -> Flags:
-    """Return the newer flags for ``--admission-control``, which names all plugins that run. Order has no effect."""
-    if "enable-admission-plugins" in flags or "disable-admission-plugins" in flags:
-        raise ValueError(
-            "admission-control and enable-admission-plugins/disable-admission-plugins flags are mutually exclusive"
-        )
-    names = split_lists(flags["admission-control"])
-    for name in names:
-        if name not in IMPLEMENTED | UNIMPLEMENTED:
-            raise ValueError(f'admission-control plugin "{name}" is unknown')
-    return {"enable-admission-plugins": names, "disable-admission-plugins": sorted(IMPLEMENTED.difference(names))}
+def admission_plugins(values: Values, binary: KubeVersion, served: KubeVersion) -> Values:
+    """Return the plugins to enable and to disable. ``--admission-control`` names all that run, in any order.
+
+    A kube-apiserver of the release ``binary`` knows its own plugins even while it emulates the release ``served``.
+    """
+    if _ALL in values and (_ENABLED in values or _DISABLED in values):
+        raise ValueError(f"{_ALL} and {_ENABLED}/{_DISABLED} flags are mutually exclusive")
+    for flag in (_ALL, _ENABLED, _DISABLED):
+        for name in values.get(flag, ()):
+            if name not in known_plugins(binary):
+                raise ValueError(f'{flag} plugin "{name}" is unknown')
+    known = known_plugins(served)
+    enabled = known.intersection(values.get(_ALL) or values.get(_ENABLED, ()))
+    disabled = known - enabled if _ALL in values else known.intersection(values.get(_DISABLED, ()))
+    # kube-apiserver runs ServiceAccount by default, even without the controller that creates the accounts.
+    return {_ENABLED: [*({"ServiceAccount"} - disabled - enabled), *sorted(enabled)], _DISABLED: sorted(disabled)}
 
 
-def authorization_config(flags: Flags) -> Flags:
-    """Return ``--authorization-mode`` with the types of the authorizers in the file of ``--authorization-config``."""
-    path = flags["authorization-config"][-1]
-    if not path:
+def certificate(values: Values) -> Values:
+    """Return the flags for the serving certificate in ``--cert-dir``, if it has one and no other is named."""
+    if "cert-dir" not in values or "tls-cert-file" in values or "tls-private-key-file" in values:
         return {}
-    if any(name == "authorization-mode" or name.startswith("authorization-webhook-") for name in flags):
-        raise ValueError(
-            "--authorization-config can not be specified when --authorization-mode or --authorization-webhook-* flags "
-            "are defined"
-        )
-    try:
-        modes = [str(authorizer["type"]) for authorizer in yaml.read(Path(path).read_bytes()).value["authorizers"]]
-    except (OSError, yaml.YamlError) as error:
-        raise ValueError(f"--authorization-config: {error}") from error
-    except KeyError, TypeError:
-        modes = []
-    if not modes:
-        raise ValueError(f"--authorization-config: {path} needs a list of authorizers, each with a type")
-    return {"authorization-mode": modes}
+    path = Path(values["cert-dir"], "apiserver.crt")
+    return {"tls-cert-file": path, "tls-private-key-file": path.with_suffix(".key")} if path.exists() else {}
 
 
 def emulated_version(values: list[str], binary: KubeVersion, on_unknown: Callable[[str], object]) -> KubeVersion:

@@ -19,6 +19,7 @@ PARENT_VARIABLE: Final = "CRDKIT_ENVTEST_PARENT"
 """The ID of the test process. The shell script records it, since the process may exit while Python starts."""
 LOG_VARIABLE: Final = "CRDKIT_ENVTEST_LOG"
 """The run log of ``crdkit envtest -- COMMAND``. Stand-ins lock it while they run, and exit when it is deleted."""
+HELP: Final = "This program is a stand-in for tests. See: crdkit envtest --help"
 TRACE_SUFFIX: Final = ".trace"
 POLL_SECONDS: Final = 0.1
 _WATCHDOG_SECONDS: Final = 1.0
