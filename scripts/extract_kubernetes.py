@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Read the API types and feature gates of a Kubernetes source tree, and write them to scripts/data/VERSION.json.gz.
+"""Write the API types, resources and feature gates of a Kubernetes source tree to scripts/data/VERSION.json.gz.
 
 The result is the input of generate_type_table.py. It holds table rows, which docs/development/adding-a-kind.md
 describes. Kubernetes generates its OpenAPI and protobuf definitions from the struct tags and comment markers of its Go
@@ -30,11 +30,15 @@ GATE_FILES = (
     f"{STAGING}/component-base/logs/api/v1/kube_features.go",
 )
 OPTIONAL_GATE_FILES = f"{STAGING}/component-base/*/features/kube_features.go"
+SERVER_PACKAGE = "cmd/kube-apiserver"
+UNSEEN_PACKAGES = (f"{STAGING}/client-go/", f"{STAGING}/component-base/logs")
+"""The gates that these read only change how the server's own clients call it, and how it logs."""
 PRIMITIVES = {"string", "bool", "int32", "int64", "float64", "[]byte"}
 
 _COMMENTS = r"(?P<comments>(?:^[ \t]*(?://.*)?\n)*)"
 _TYPE = re.compile(_COMMENTS + r"^type (?P<name>[A-Z]\w*) (?P<body>struct \{\n(?s:.*?)^\}|.+)", re.MULTILINE)
 _FIELD = re.compile(_COMMENTS + r"^\t(?:(?P<name>\w+) +)?(?P<type>[\w.*\[\]]+) +`(?P<tags>.*?)`", re.MULTILINE)
+_IMPORT = re.compile(r'^(?:\t|import )(?:(\w+) )?"(k8s\.io/.*)"', re.MULTILINE)
 _CONSTANT = re.compile(r'^(?:\t|const )(\w+) +(?:([\w.]+) +)?= +(?:([\w.]+)\()?"(.*?)"', re.MULTILINE)
 
 
@@ -105,8 +109,7 @@ class Sources:
     def read(self, path: Path) -> None:
         """Add the declarations of a Go file."""
         package, source = package_name(path.parent.as_posix()), path.read_text(encoding="utf-8")
-        imported = re.findall(r'^(?:\t|import )(?:(\w+) )?"(k8s\.io/.*)"', source, re.MULTILINE)
-        imports = {alias or name.rpartition("/")[2]: package_name(name) for alias, name in imported}
+        imports = {alias or name.rpartition("/")[2]: package_name(name) for alias, name in _IMPORT.findall(source)}
         for match in _TYPE.finditer(source):
             declaration = Declaration(package, match["body"], Markers(match["comments"]), imports)
             self.types.setdefault(f"{package}.{match['name']}", declaration)
@@ -239,7 +242,10 @@ def read_types(tree: Path) -> dict[str, list[str]]:
 
 
 def read_gates(tree: Path, version: str) -> list[str]:
-    """Return a row for each feature gate that kube-apiserver accepts, with its stage and default in ``version``."""
+    """Return a row for each feature gate that kube-apiserver accepts, with its stage and default in ``version``.
+
+    A gate is ``inert`` if none of the server's code mentions it, as with the gates of the kubelet.
+    """
     paths = [*(tree / name for name in GATE_FILES), *tree.glob(OPTIONAL_GATE_FILES)]
     source = re.sub(r"//.*", "", "\n".join(path.read_text(encoding="utf-8") for path in paths))
     names = {name: value for name, _, _, value in _CONSTANT.findall(source)}
@@ -247,6 +253,7 @@ def read_gates(tree: Path, version: str) -> list[str]:
         name: [names.get(each, each) for each in re.findall(r"(\w+)(?![\w.])", required)]
         for name, required in re.findall(r"^\t(?:\w+\.)?(\w+): +\{([\w.,\s]+)\}", source, re.MULTILINE)
     }
+    mentioned = _mentioned_names(tree)
     rows = {}
     for name, specs in re.findall(
         r"^\t+(?:\w+\.)?(\w+): +(\{(?:\s*\{.*\},\s*)+\}|\{Default.*\})", source, re.MULTILINE
@@ -258,9 +265,51 @@ def read_gates(tree: Path, version: str) -> list[str]:
                 stage[0],
                 on=bool(re.search(r"\bDefault: true", spec)),
                 locked="LockToDefault: true" in spec,
+                inert=mentioned.isdisjoint((name, names.get(name, name))),
                 requires=requirements.get(name),
             )
     return sorted(rows.values())
+
+
+def _mentioned_names(tree: Path) -> set[str]:
+    """Return the names that the server's code takes from a package of feature gates, or has as strings."""
+    found = set()
+    for path, source in _server_sources(tree):
+        if path.relative_to(tree).as_posix().startswith(UNSEEN_PACKAGES):
+            continue
+        if path.parent.name == "features":  # Such a package declares gates, and only sometimes reads one.
+            found.update(re.findall(r"\.Enabled\((?:\w+\.)?(\w+)", source))
+            continue
+        found.update(re.findall(r'"([A-Z]\w+)"', source))
+        for alias, package in _IMPORT.findall(source):
+            if package.endswith("/features"):
+                found.update(re.findall(rf"\b{alias or 'features'}\.(\w+)", source))
+    return found
+
+
+def _server_sources(tree: Path) -> Iterator[tuple[Path, str]]:
+    """Yield the Go files of the tree that kube-apiserver is built from, without the lines that are comments."""
+    pending, seen = [SERVER_PACKAGE], {SERVER_PACKAGE}
+    while pending:
+        for path in (tree / pending.pop()).glob("*.go"):
+            if path.name.endswith("_test.go"):
+                continue
+            source = re.sub(r"\n\t*//.*", "", path.read_text(encoding="utf-8"))
+            yield path, source
+            imported = {re.sub(f"^{STAGING}/kubernetes/", "", f"staging/src/{it}") for _, it in _IMPORT.findall(source)}
+            pending += imported - seen
+            seen |= imported
+
+
+def read_resources(tree: Path) -> list[str]:
+    """Return the resources below ``/apis`` with every API and gate turned on, such as ``batch/v1/jobs``."""
+    groups = json.loads((tree / "api/discovery/aggregated_v2.json").read_bytes())["items"]
+    return sorted(
+        f"{group['metadata']['name']}/{version['version']}/{resource['resource']}"
+        for group in groups
+        for version in group["versions"]
+        for resource in version["resources"]
+    )
 
 
 def _specs_until(specs: str, version: str) -> Iterator[str]:
@@ -281,7 +330,8 @@ def main() -> None:
     parser.add_argument("version", help="its minor version, such as 1.37")
     parser.add_argument("--output", type=Path, default=OUTPUT, help="directory to write to")
     arguments = parser.parse_args()
-    facts = {"types": read_types(arguments.tree), "gates": read_gates(arguments.tree, arguments.version)}
+    tree = arguments.tree
+    facts = {"types": read_types(tree), "gates": read_gates(tree, arguments.version), "resources": read_resources(tree)}
     content = gzip.compress(json.dumps(facts, indent=0).encode(), mtime=0)
     (arguments.output / f"{arguments.version}.json.gz").write_bytes(content)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Write the tables of built-in types and feature gates in src/crdkit/apimachinery/scheme/data.
+"""Write the tables of built-in types, feature gates and lacking resources in src/crdkit/apimachinery/scheme/data.
 
 The input is what extract_kubernetes.py wrote to scripts/data for each supported Kubernetes version.
 docs/development/adding-a-kind.md describes the output.
@@ -63,8 +63,8 @@ DROPPED_SINCE = {
 REMOVED_GATES = {"CSIStorageCapacity"}
 """Gates that are still named in markers after their features became permanent."""
 GATES_BEFORE_PATCH = {
-    "1.34.2": {"SchedulerAsyncAPICalls": "Beta on", "StatefulSetSemanticRevisionComparison": ""},
-    "1.35.1": {"SchedulerAsyncAPICalls": "Beta on"},
+    "1.34.2": {"SchedulerAsyncAPICalls": "Beta on inert", "StatefulSetSemanticRevisionComparison": ""},
+    "1.35.1": {"SchedulerAsyncAPICalls": "Beta on inert"},
     "1.35.4": {"MaxUnavailableStatefulSet": "Beta on"},
 }
 """The gates that each patch release changed, oldest first, with their earlier state: empty if the gate was new.
@@ -116,6 +116,16 @@ def used_types(types: Types, gates: set[str], kube: KubeVersion) -> Types:
         used[f"meta.v1.{name}"][0] = f"{name} struct" + (api_version and f" apiVersion={api_version}")
     used["admissionregistration.v1.ScopeType"] = ["ScopeType string"]  # kube-apiserver does not publish this enum.
     return used
+
+
+def lacking_resources(resources: list[str], kube: KubeVersion) -> list[str]:
+    """Return those of a release's resources that ``resources.txt`` lacks. Only an alpha one may be lacking."""
+    rows = parse_entries((DATA_DIRECTORY / "resources.txt").read_text(), kube)
+    served = {f"{row.words[0]}/{row.words[2]}" for row, _ in rows}
+    lacking = [path for path in resources if path not in served]
+    if needed := [path for path in lacking if "alpha" not in path.split("/")[1]]:
+        raise SystemExit(f"Kubernetes {kube} can serve {', '.join(needed)}; add to resources.txt")
+    return lacking
 
 
 def gates_by_patch(minor: str, newest_rows: list[str]) -> dict[str, list[str]]:
@@ -173,6 +183,7 @@ def main() -> None:
     arguments = parser.parse_args()
 
     types = {}
+    lacking = {}
     gates: dict[str, list[str]] = {}
     for kube in SUPPORTED:
         if not (path := arguments.input / f"{kube}.json.gz").exists():
@@ -180,7 +191,9 @@ def main() -> None:
         facts = json.loads(gzip.decompress(path.read_bytes()))
         gates |= gates_by_patch(str(kube), facts["gates"])
         types[str(kube)] = used_types(facts["types"], {row.split()[0] for row in facts["gates"]}, kube)
+        lacking[str(kube)] = lacking_resources(facts["resources"], kube)
 
+    write(arguments.output / "lacking_resources.txt", [merge_versions(lacking)])
     write(arguments.output / "feature_gates.txt", [merge_versions(gates)])
     files = defaultdict(list)
     for name in sorted({name for blocks in types.values() for name in blocks}):

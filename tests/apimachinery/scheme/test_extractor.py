@@ -50,6 +50,18 @@ const (
     "staging/src/k8s.io/api/toys/v1beta1/zz_generated.prerelease-lifecycle.go": """
 func (in *Kite) APILifecycleRemoved() (major, minor int) {
 """,
+    "api/discovery/aggregated_v2.json": """
+{"items": [{"metadata": {"name": "toys.k8s.io"}, "versions": [{"version": "v1", "resources": [{"resource": "kites"}]}]}]}
+""",
+    "cmd/kube-apiserver/main.go": 'import "k8s.io/kubernetes/pkg/toys"',
+    "pkg/toys/toys.go": """
+import (
+    gates "k8s.io/kubernetes/pkg/features"
+)
+// gates.Wind is not read here.
+var painted = Enabled(gates.Paint)
+""",
+    "pkg/kubelet/kubelet.go": 'import "k8s.io/kubernetes/pkg/features"\nvar windy = Enabled(features.Wind)',
     "pkg/features/kube_features.go": """
     Paint: {
         {Version: version.MustParse("1.36"), Default: true, PreRelease: featuregate.Beta},
@@ -78,5 +90,6 @@ def test_types_and_gates_become_table_rows(tmp_path):
                 "  tails []int32 3 required listType=set go=TailIDs",
             ],
         },
-        "gates": ["Paint Beta on requires=Wind", "Wind Deprecated locked"],
+        "gates": ["Paint Beta on requires=Wind", "Wind Deprecated locked inert"],
+        "resources": ["toys.k8s.io/v1/kites"],
     }

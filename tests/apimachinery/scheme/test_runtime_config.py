@@ -3,16 +3,16 @@
 import pytest
 
 from crdkit.apimachinery.meta.features import GATES, IMPLEMENTED_GATES, Feature
-from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_35, V1_36, KubeVersion
+from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_35, V1_36, V1_38, KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apimachinery.scheme.runtime_config import configure
 from crdkit.options.syntax import parse_runtime_config, parse_switches
 
 
-def configured(kube, gates="", apis=""):
+def configured(kube, gates="", apis="", plugins=()):
     warnings = []
-    return configure(kube, parse_switches([gates]), parse_runtime_config([apis]), warnings.append), warnings
+    return configure(kube, parse_switches([gates]), parse_runtime_config([apis]), warnings.append, plugins), warnings
 
 
 def added(kube, gates="", apis=""):
@@ -55,6 +55,15 @@ def test_default_values_change_nothing():
         (V1_36, "DynamicResourceAllocation=false", "", "feature is locked to true"),
         (V1_35, "RestartAllContainersOnContainerExits=true,ContainerRestartRules=false", "", "depends on features"),
         (V1_36, "", "example.com/v1=true", "example.com/v1 has not been registered"),
+        (V1_36, "", "batch=false", "invalid key batch"),
+        (V1_36, "", "batch/v1/jobs/status=false", "invalid key batch/v1/jobs/status"),
+        (V1_36, "", "batch/v1/Job=false", "always lowercase plural"),
+        (V1_36, "", "api/v1/events=false", "needs to get ready: v1$"),
+        (V1_36, "", "api/all=false,api/v1=true", "needs to get ready: apiregistration.k8s.io/v1/apiservices, "),
+        (V1_34, "", "discovery.k8s.io/v1=false", "needs to get ready: discovery.k8s.io/v1/endpointslices"),
+        (V1_36, "", "node.k8s.io/v1=false", "or disable the admission plugins RuntimeClass$"),
+        (V1_36, "", "scheduling.k8s.io/v1alpha2", "does not implement, .*: scheduling.k8s.io/v1alpha2/podgroups, "),
+        (V1_38, "", "api/all,lifecycle.k8s.io/v1alpha1/evictions", "fail: lifecycle.k8s.io/v1alpha1/evictions$"),
         (V1_36, "", "api/all=yes", "expected api/all=true"),
     ],
 )
@@ -63,38 +72,56 @@ def test_invalid_settings_are_rejected(kube, gates, apis, message):
         configured(kube, gates, apis)
 
 
+def test_only_a_gate_that_can_change_a_response_is_reported():
+    _, (warning,) = configured(V1_36, "PodLogsQuerySplitStreams=true,EventedPLEG=true,WatchListClient=false")
+    assert warning.endswith("their fields: PodLogsQuerySplitStreams")
+
+
+@pytest.mark.parametrize("kube", SUPPORTED, ids=str)
 @pytest.mark.parametrize(
-    ("gates", "apis", "ending"),
+    "apis",
     [
-        ("PodLogsQuerySplitStreams=true", "", "their fields: PodLogsQuerySplitStreams"),
-        ("", "coordination.k8s.io/v1beta1", "does not serve the API coordination.k8s.io/v1beta1"),
-        ("", "batch/v1/jobs=false", "serves them anyway: batch/v1"),
-        ("", "api/all=true", "no alpha API other than MutatingAdmissionPolicy"),
+        "api/all=true",
+        "api/alpha=true",
+        "node.k8s.io/v1alpha1,batch/v1beta1,batch/v1/unknown,apiextensions.k8s.io/v1beta1,api/legacy=false,api/v1",
+        "internal.apiserver.k8s.io/v1alpha1=false",
+        "internal.apiserver.k8s.io/v1alpha1=true,internal.apiserver.k8s.io/v1alpha1/storageversions=false",
     ],
 )
-def test_settings_that_are_not_implemented_are_reported(gates, apis, ending):
-    _, (warning,) = configured(V1_36, gates, apis)
-    assert warning.endswith(ending)
+def test_settings_that_name_no_lacking_resource_cause_no_warning(kube, apis):
+    assert configured(kube, apis=apis)[1] == []
 
 
-def test_an_api_needs_both_its_gate_and_its_setting():
-    gate, api = "MutatingAdmissionPolicy=true", "admissionregistration.k8s.io/v1beta1"
-    assert added(V1_34, gate) == added(V1_34, apis=api) == set()
-    assert added(V1_34, gate, api) == {api}
+def test_only_some_apis_need_their_gate():
+    assert added(V1_34, "MutatingAdmissionPolicy=true") == added(V1_34, apis="certificates.k8s.io/v1beta1") == set()
+    assert added(V1_34, apis="admissionregistration.k8s.io/v1beta1") == {"admissionregistration.k8s.io/v1beta1"}
+    assert added(V1_34, "ClusterTrustBundle=true", "certificates.k8s.io/v1beta1") == {"certificates.k8s.io/v1beta1"}
+
+
+@pytest.mark.parametrize(
+    ("kube", "gates", "path", "plugins"),
+    [
+        (V1_36, "", "batch/v1/jobs", ()),
+        (V1_33, "", "discovery.k8s.io/v1/endpointslices", ()),
+        (V1_36, "", "node.k8s.io/v1/runtimeclasses", ("RuntimeClass",)),
+        (V1_36, "", "node.k8s.io/v1/runtimeclasses", None),
+        (V1_36, "MutatingAdmissionPolicy=false", "admissionregistration.k8s.io/v1/mutatingadmissionpolicies", ()),
+    ],
+)
+def test_a_resource_that_nothing_waits_for_can_be_turned_off(kube, gates, path, plugins):
+    changed, warnings = configured(kube, gates, f"{path}=false", plugins)
+    assert {kind.resource_path for kind in set(all_kinds(kube)) ^ set(all_kinds(changed))} == {path}
+    assert warnings == []
 
 
 def test_the_most_specific_setting_wins():
     apis = "resource.k8s.io/v1beta1=false,networking.k8s.io/v1beta1=false,api/alpha=false,api/all=true"
     assert added(V1_36, apis=apis) == {
         "admissionregistration.k8s.io/v1beta1",
+        "coordination.k8s.io/v1beta1",
         "resource.k8s.io/v1beta2",
         "storage.k8s.io/v1beta1",
     }
-
-
-def test_resource_group_can_be_turned_off():
-    for options in (("DynamicResourceAllocation=false", ""), ("", "resource.k8s.io/v1=false")):
-        assert "resource.k8s.io" not in {kind.group for kind in all_kinds(configured(V1_34, *options)[0])}
 
 
 def test_the_settings_of_an_unknown_release_are_not_rejected():

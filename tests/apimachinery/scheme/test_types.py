@@ -61,7 +61,11 @@ def generate(*options):
 def test_generated_tables_are_up_to_date(tmp_path):
     assert generate("--output", tmp_path).stderr == ""
     generated = {path.relative_to(tmp_path): path.read_text() for path in tmp_path.rglob("*.txt")}
-    paths = (DATA_DIRECTORY / "feature_gates.txt", *(DATA_DIRECTORY / "types").iterdir())
+    paths = (
+        DATA_DIRECTORY / "feature_gates.txt",
+        DATA_DIRECTORY / "lacking_resources.txt",
+        *(DATA_DIRECTORY / "types").iterdir(),
+    )
     assert generated == {path.relative_to(DATA_DIRECTORY): path.read_text() for path in paths}
 
 

@@ -240,9 +240,11 @@ def test_pending_migrations():
 
 @pytest.mark.parametrize(
     ("switches", "controllers", "served"),
-    [({}, True, True), ({}, False, False), ({"true": ""}, False, True), ({"false": ""}, True, False)],
+    [({}, True, True), ({}, False, False), ({"true": ""}, True, False), ({"false": ""}, True, False)],
 )
-async def test_api_is_served_with_controllers_or_by_runtime_config(switches, controllers, served):
+async def test_api_is_served_without_its_gate_only_with_controllers_and_unless_it_is_configured(
+    switches, controllers, served
+):
     kube = configure(
         V1_36, {}, parse_runtime_config(f"storagemigration.k8s.io/v1beta1={value}" for value in switches), pytest.fail
     )

@@ -200,6 +200,7 @@ class Feature(enum.Enum):
     SCHEDULER_HIDES_TAINTS = "1.34.2", "The message about an unschedulable pod does not name the untolerated taints."
 
     # Workloads and autoscalers
+    POD_GROUP_POLICY_RULES = "1.38", "The policies of pod groups and their templates must agree, and nest 5 deep."
     STATEFUL_SET_VALIDATES_TEMPLATES = "1.34", "The pod spec and claim templates of a StatefulSet are validated."
     ON_DELETE_UPDATE_COMPLETES = "1.37", "A StatefulSet's currentRevision advances with the OnDelete strategy too."
     STATEFUL_SET_IMMUTABLE_FIELDS = "1.37", "Each changed immutable field of a StatefulSet has an error of its own."
@@ -280,6 +281,7 @@ class Feature(enum.Enum):
     AUTHORIZATION_CACHE_SWITCHES = "1.34", "AuthorizationConfiguration can turn off the caches of a webhook."
     OIDC_LIBRARY_V3 = "1.38", "An ID token is valid five minutes before its nbf claim, and not only one."
     TOKEN_REQUEST_UID = "1.34", "A TokenRequest has the UID of its ServiceAccount, which acts as a precondition."
+    CERTIFICATE_REQUEST_STUBS = "1.36", "A PodCertificateRequest can have a PKCS#10 request instead of a key."
     CERTIFICATE_GENERATIONS = "1.38", "ClusterTrustBundles and PodCertificateRequests have a generation."
     CERTIFICATE_CONDITION_PATHS = "1.38", "The path of a PodCertificateRequest's condition has no stray dot."
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
@@ -344,9 +346,10 @@ IMPLEMENTED_GATES: Final = frozenset((
     "HostnameOverride", "MutatingAdmissionPolicy", "OpenAPIEnums", "PodObservedGenerationTracking",
     "DRADeviceTaintRules", "DRAFractionalCapacityRange", "MaxUnavailableStatefulSet", "VolumeAttributesClass",
     "AtomicWriteVolumeUserFields", "DRAListTypeAttributes", "DRAOptionalNodeOperations", "EmptyDirVolumeMode",
-    "GRPCContainerProbeTLS", "InPlacePodVerticalScalingSchedulerPreemption",
+    "GRPCContainerProbeTLS", "InPlacePodVerticalScalingSchedulerPreemption", "ClusterTrustBundle",
+    "ClusterTrustBundleProjection", "PodCertificateRequest",
 ))  # fmt: skip
-"""The gates that act as in kube-apiserver. Changing any other only keeps or drops fields, and causes a warning."""
+"""The gates that act as in kube-apiserver. Any other only keeps or drops fields, with a warning unless it is inert."""
 
 
 class SchemeNames(NamedTuple):

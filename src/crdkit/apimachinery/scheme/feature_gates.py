@@ -18,6 +18,8 @@ class Gate(NamedTuple):
     """``Alpha``, ``Beta``, ``GA`` or ``Deprecated``."""
     default: bool
     locked: bool
+    inert: bool
+    """Whether no code of kube-apiserver reads the gate, so that it cannot change a response."""
     requires: tuple[str, ...]
     """The gates that must be on if this one is."""
 
@@ -27,7 +29,9 @@ def known_gates(kube: KubeVersion) -> Mapping[str, Gate]:
     """Return the feature gates that a release's kube-apiserver accepts, by name."""
     content = (DATA_DIRECTORY / "feature_gates.txt").read_text(encoding="utf-8")
     return {
-        row.words[0]: Gate(row.words[1], "on" in row.words, "locked" in row.words, row.split_option("requires"))
+        row.words[0]: Gate(
+            row.words[1], "on" in row.words, "locked" in row.words, "inert" in row.words, row.split_option("requires")
+        )
         for row, _ in parse_entries(content, kube)
     }
 

@@ -64,7 +64,11 @@ class BuiltinKind:
     optional: bool
     """Whether the kind is served only if ``--runtime-config`` turns it on."""
     gate: str
-    """The feature gate without which the kind is not served, or an empty string."""
+    """The feature gate of the kind, or an empty string. Without it, objects of the kind have no effect."""
+    needs_gate: bool
+    """Whether the kind is not even served without its gate."""
+    needed_by: tuple[str, ...]
+    """What keeps kube-apiserver from getting ready without the kind: admission plugins, or the ``server`` itself."""
 
     @property
     def resource_path(self) -> str:
@@ -123,10 +127,20 @@ def all_kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
     By default, these are the kinds that kube-apiserver enables, plus StorageVersionMigration.
     """
     settings = dict(kube.apis)
-    kinds = (kind for kind in known_kinds(kube) if settings.get(kind.resource_path, not kind.optional))
-    if is_turned_off("StorageVersionMigrator", kube):  # Where this gate is off by default, the kind stays.
-        kinds = (kind for kind in kinds if kind.kind != "StorageVersionMigration")
-    return tuple(kind for kind in kinds if not kind.gate or is_enabled(kind.gate, kube))
+    return tuple(kind for kind in known_kinds(kube) if _is_served(kind, settings.get(kind.resource_path), kube))
+
+
+def _is_served(kind: BuiltinKind, setting: bool | None, kube: KubeVersion) -> bool:
+    if setting is None:  # StorageVersionMigration stays even where its gate is off by default.
+        return not kind.optional and not (kind.needs_gate and is_turned_off(kind.gate, kube))
+    return setting and (not kind.needs_gate or is_enabled(kind.gate, kube))
+
+
+@cache
+def lacking_resources(kube: KubeVersion) -> tuple[str, ...]:
+    """Return the alpha resources that kube-apiserver can serve and crdkit cannot, as ``group/version/resource``."""
+    content = (DATA_DIRECTORY / "lacking_resources.txt").read_text(encoding="utf-8")
+    return tuple(row.words[0] for row, _ in parse_entries(content, kube))
 
 
 def registered_api_versions(kube: KubeVersion) -> list[str]:
@@ -176,6 +190,8 @@ def _parse_kind(row: Row, subresources: list[Row]) -> BuiltinKind:
         stored_as=row.options.get("storedAs", api_version),
         optional="optional" in flags,
         gate=row.options.get("gate", ""),
+        needs_gate="needsGate" in flags,
+        needed_by=row.split_option("neededBy") if group else ("server",),
     )
 
 

@@ -1,19 +1,19 @@
 """kube-apiserver's ``--feature-gates`` and ``--runtime-config`` options, which turn features and APIs on or off."""
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
 from crdkit.apimachinery.meta.features import IMPLEMENTED_GATES
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apimachinery.scheme.feature_gates import known_gates
-from crdkit.apimachinery.scheme.kinds import MIGRATION, BuiltinKind, known_kinds, registered_api_versions
+from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
+from crdkit.apimachinery.scheme.kinds import BuiltinKind, known_kinds, lacking_resources, registered_api_versions
 
 _STAGES: Final = {"AllAlpha": "Alpha", "AllBeta": "Beta"}
-_WILDCARDS: Final = ("api/ga", "api/beta", "api/alpha", "api/all")
-"""The versions that each wildcard selects. A later one overrides an earlier one."""
-_DISPENSABLE_GROUPS: Final = ("resource.k8s.io", MIGRATION.group)
-"""The groups whose default versions can be turned off, because no controller or admission plugin needs them."""
+_SPECIAL_KEYS: Final = ("api/all", "api/ga", "api/beta", "api/alpha", "api/legacy")
+"""The wildcards, and a key that kube-apiserver accepts and ignores."""
+_CORE: Final = re.compile(r"(?:api/)?v1(?:/.*)?")
+"""Matches the keys that stand for the whole core group. For kube-apiserver, even ``api/v1/events`` does."""
 
 
 def configure(
@@ -21,12 +21,16 @@ def configure(
     feature_gates: Mapping[str, bool],
     runtime_config: Mapping[str, bool],
     warn: Callable[[str], object],
+    disabled_plugins: Collection[str] | None = None,
 ) -> KubeVersion:
     """Return a Kubernetes release with the given feature gates and APIs turned on or off.
 
     The keys of ``runtime_config`` are those of the flag, such as ``api/beta``. ``warn`` is called with a message
-    about the settings that crdkit does not implement. Raises `ValueError` if kube-apiserver would not start. If
-    ``kube`` is in place of an unknown minor release, which may accept the setting, that is only a warning.
+    about the gates that can change a response and that crdkit does not implement. ``disabled_plugins`` are the
+    admission plugins that are off, or None if that is not known, as for a cluster whose manifests are checked.
+
+    Raises `ValueError` if kube-apiserver would not start or never get ready, or if crdkit lacks an API that is named.
+    If ``kube`` is in place of an unknown release, a name that this one does not have causes only a warning.
     """
 
     def reject(message: str) -> None:
@@ -35,12 +39,18 @@ def configure(
         warn(f"continuing, since Kubernetes {kube.in_place_of} may accept this setting: {message}")
 
     gates = {name.removeprefix("kube:"): on for name, on in feature_gates.items()}
-    apis = {re.sub("^api/v1", "v1", name): on for name, on in runtime_config.items()}
     if gates:
         kube = kube._replace(flipped_gates=_flipped_gates(gates, kube, reject))
-        if names := ", ".join(sorted(kube.flipped_gates - IMPLEMENTED_GATES)):
+        lacking = (name for name in kube.flipped_gates - IMPLEMENTED_GATES if not known_gates(kube)[name].inert)
+        if names := ", ".join(sorted(lacking)):
             warn(f"crdkit does not implement these feature gates, and does not validate their fields: {names}")
-    return kube._replace(apis=_apis(apis, kube, warn, reject)) if apis else kube
+    if not runtime_config:
+        return kube
+    apis = {"/v1" if _CORE.fullmatch(name) else name: on for name, on in runtime_config.items()}
+    _check_names(apis, kube, reject)
+    chosen = {kind: on for kind in known_kinds(kube) if (on := _setting(apis, kind)) is not None}
+    _check_needed([kind for kind, on in chosen.items() if not on], kube, disabled_plugins)
+    return kube._replace(apis=frozenset((kind.resource_path, on) for kind, on in chosen.items()))
 
 
 def _flipped_gates(settings: dict[str, bool], kube: KubeVersion, reject: Callable[[str], None]) -> frozenset[str]:
@@ -64,28 +74,47 @@ def _flipped_gates(settings: dict[str, bool], kube: KubeVersion, reject: Callabl
     return frozenset(name for name, on in values.items() if on != gates[name].default)
 
 
-def _apis(
-    settings: dict[str, bool], kube: KubeVersion, warn: Callable[[str], object], reject: Callable[[str], None]
-) -> frozenset[tuple[str, bool]]:
-    kinds = known_kinds(kube)
-    served = {name for kind in kinds for name in (kind.api_version, kind.resource_path)}
-    registered = {*registered_api_versions(kube), *served, *_WILDCARDS, "api/legacy"}
-    for name, on in settings.items():
-        if name not in registered and name.rpartition("/")[0] not in registered:
-            reject(f"group version {name} has not been registered in Kubernetes {kube}")
-        elif on and name not in served and name not in _WILDCARDS:
-            warn(f"crdkit does not serve the API {name}")
-    if settings.get("api/alpha", settings.get("api/all")):
-        warn("crdkit serves no alpha API other than MutatingAdmissionPolicy")
-    chosen = {kind: value for kind in kinds if (value := _setting(settings, kind)) is not None}
-    essential = {kind for kind in chosen if not kind.optional and kind.group not in _DISPENSABLE_GROUPS}
-    if kept := ", ".join(sorted({kind.api_version for kind in essential if not chosen[kind]})):
-        warn(f"crdkit cannot turn off these APIs, and serves them anyway: {kept}")
-    return frozenset((kind.resource_path, on) for kind, on in chosen.items() if kind not in essential)
+def _check_names(settings: Mapping[str, bool], kube: KubeVersion, reject: Callable[[str], None]) -> None:
+    """Reject the keys that kube-apiserver rejects, and those that turn on an alpha API which crdkit lacks."""
+    registered = {*registered_api_versions(kube), *(f"{kind.group}/{kind.version}" for kind in known_kinds(kube))}
+    registered |= {"apiextensions.k8s.io/v1beta1", "apiregistration.k8s.io/v1beta1"}  # These have their own schemes.
+    for name in (name for name in settings if name not in _SPECIAL_KEYS):
+        group, *rest = name.split("/")
+        if len(rest) not in (1, 2):
+            reject(f"runtime-config invalid key {name}")
+        elif f"{group}/{rest[0]}" not in registered:
+            reject(f"group version {group}/{rest[0]} has not been registered in Kubernetes {kube}")
+        elif name != name.lower():
+            reject(f"invalid key {name}: group/version/resource and resource is always lowercase plural")
+    named = [path for path in lacking_resources(kube) if settings.get(path, settings.get(path.rpartition("/")[0]))]
+    if named:
+        raise ValueError(
+            f"runtime-config turns on alpha APIs of Kubernetes {kube} that crdkit does not implement, "
+            f"so every request for them would fail: {', '.join(named)}"
+        )
 
 
-def _setting(settings: dict[str, bool], kind: BuiltinKind) -> bool | None:
+def _check_needed(off: list[BuiltinKind], kube: KubeVersion, disabled_plugins: Collection[str] | None) -> None:
+    """Raise `ValueError` if kube-apiserver, or one of its admission plugins, would wait for a kind that is off."""
+    if needed := dict.fromkeys(
+        kind.resource_path if kind.group else "v1" for kind in off if "server" in kind.needed_by
+    ):
+        raise ValueError(f"runtime-config turns off APIs that kube-apiserver needs to get ready: {', '.join(needed)}")
+    if disabled_plugins is None:
+        return
+    watched = [kind for kind in off if not kind.gate or is_enabled(kind.gate, kube)]
+    waiting = [(kind, plugin) for kind in watched for plugin in kind.needed_by if plugin not in disabled_plugins]
+    if waiting:
+        paths = ", ".join(dict.fromkeys(kind.resource_path for kind, _ in waiting))
+        plugins = ", ".join(dict.fromkeys(plugin for _, plugin in waiting))
+        raise ValueError(
+            f"runtime-config turns off APIs that kube-apiserver needs to get ready: {paths}; "
+            f"turn them on, or disable the admission plugins {plugins}"
+        )
+
+
+def _setting(settings: Mapping[str, bool], kind: BuiltinKind) -> bool | None:
     """Return the value of the most specific setting that selects a resource, or None."""
     maturity = next((level for level in ("alpha", "beta") if level in kind.version), "ga")
-    names = (kind.resource_path, kind.api_version, f"api/{maturity}", "api/all")
+    names = (kind.resource_path, f"{kind.group}/{kind.version}", f"api/{maturity}", "api/all")
     return next((settings[name] for name in names if name in settings), None)

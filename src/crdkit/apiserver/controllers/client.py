@@ -52,9 +52,8 @@ class Client:
     async def write(
         self, verb: str, kind: BuiltinKind, obj: JsonObject, user: User, subresource: str = ""
     ) -> JsonObject:
-        """Create or update an object of a kind that is served, or a subresource of one, and return the response."""
-        metadata, resource = obj["metadata"], self._registry.find(kind.group, kind.version, kind.plural)
-        assert resource is not None
+        """Create or update an object of a built-in kind, or a subresource of one, and return the response."""
+        metadata, resource = obj["metadata"], self._registry.resource_of(kind)
         name = metadata["name"] if subresource or verb == "update" else ""
         request = self._request(verb, resource, metadata.get("namespace", ""), name, obj, user)
         request.subresource = subresource

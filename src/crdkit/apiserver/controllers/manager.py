@@ -72,6 +72,7 @@ class ControllerManager(ControllerSet):
         from crdkit.apiserver.controllers.storage_protection import (
             AttributesClassProtectionController,
             ClaimProtectionController,
+            PodGroupProtectionController,
             VolumeProtectionController,
         )
         from crdkit.apiserver.controllers.token_secrets import TokenSecretController
@@ -87,7 +88,9 @@ class ControllerManager(ControllerSet):
             ClaimProtectionController(registry),
             VolumeProtectionController(registry),
         )
-        served = {kind.kind for kind in registry.kinds()}
+        served = {kind.kind: kind for kind in reversed(registry.kinds())}
+        if groups := tuple(served[name] for name in ("PodGroup", "CompositePodGroup") if name in served):
+            self.controllers += (PodGroupProtectionController(registry, kind, groups) for kind in groups)
         if registry.find_kind("storage.k8s.io/v1", "VolumeAttributesClass"):
             self.controllers.append(AttributesClassProtectionController(registry))
         if MIGRATION.kind in served:

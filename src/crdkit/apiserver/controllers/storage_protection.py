@@ -1,4 +1,4 @@
-"""The controllers that remove the protection finalizers of storage objects that are no longer in use.
+"""The controllers that remove the protection finalizers of storage objects and pod groups that are no longer in use.
 
 See https://kubernetes.io/docs/concepts/storage/persistent-volumes/#storage-object-in-use-protection.
 """
@@ -27,9 +27,11 @@ class _ProtectionController(Controller):
     as a pod, uses it.
     """
 
-    kind: ClassVar[BuiltinKind]
-    user_kinds: ClassVar[tuple[BuiltinKind, ...]]
-    short_name: ClassVar[str]
+    kind: BuiltinKind
+    user_kinds: tuple[BuiltinKind, ...]
+    short_name: str
+    domain: ClassVar[str] = "kubernetes.io"
+    """The finalizer is ``DOMAIN/SHORT_NAME-protection``."""
 
     def __init__(self, registry: Registry) -> None:
         super().__init__(registry)
@@ -55,7 +57,7 @@ class _ProtectionController(Controller):
         self._blockers.pop(key, None)
         if (entry := self.cache.get(key)) is None or not is_terminating(entry.value):
             return
-        obj, finalizer = json.decode(entry.value), f"kubernetes.io/{self.short_name}-protection"
+        obj, finalizer = json.decode(entry.value), f"{self.domain}/{self.short_name}-protection"
         if finalizer not in obj["metadata"].get("finalizers", ()):
             return
         if blocker := await self._find_user(obj):
@@ -116,3 +118,25 @@ class AttributesClassProtectionController(_ProtectionController):
     def uses(self, user: JsonObject, obj: JsonObject) -> bool:
         classes = user["spec"].get("volumeAttributesClassName"), user["status"].get("currentVolumeAttributesClassName")
         return obj["metadata"]["name"] in classes
+
+
+class PodGroupProtectionController(_ProtectionController):
+    """Delays the deletion of a PodGroup while it has active pods, and that of a CompositePodGroup while it has groups.
+
+    ``kind`` is one of the ``group_kinds``, which has a served version of each.
+    """
+
+    domain = "scheduling.k8s.io"
+
+    def __init__(self, registry: Registry, kind: BuiltinKind, group_kinds: tuple[BuiltinKind, ...]) -> None:
+        self.kind, self.prefix, self.short_name = kind, kind.prefix, kind.singular
+        self.user_kinds = (_POD,) if kind.kind == "PodGroup" else group_kinds
+        super().__init__(registry)
+
+    @override
+    def uses(self, user: JsonObject, obj: JsonObject) -> bool:
+        name = obj["metadata"]["name"]
+        if user["kind"] != _POD.kind:
+            return bool(user["spec"].get("parentCompositePodGroupName") == name)
+        is_member = user["spec"].get("schedulingGroup", {}).get("podGroupName") == name
+        return is_member and user["status"].get("phase") not in ("Succeeded", "Failed")

@@ -8,6 +8,7 @@ from contextvars import Context, copy_context
 from typing import Final
 
 from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apiserver.resources.registry import KindNotServed
 from crdkit.apiserver.storage.errors import StorageError
 
 logger = logging.getLogger(__name__)
@@ -29,6 +30,7 @@ class WorkQueue:
         self._ready: OrderedDict[str, None] = OrderedDict()
         self._processing: set[str] = set()
         self._dirty: set[str] = set()
+        self._reported: set[str] = set()
         self._backoff: dict[str, float] = {}
         self._timers: dict[str, asyncio.TimerHandle] = {}
         self._workers: set[asyncio.Task[None]] = set()
@@ -109,6 +111,10 @@ class WorkQueue:
         try:
             await self._reconcile(key)
             self._backoff.pop(key, None)
+        except KindNotServed as error:  # That lasts as long as the server, so a retry cannot help.
+            if str(error) not in self._reported:
+                self._reported.add(str(error))
+                logger.warning("%s: cannot finish its work, since %s", self._name, error)
         except Exception as error:  # noqa: BLE001 (logged and retried)
             self._retry(key, error)
         finally:

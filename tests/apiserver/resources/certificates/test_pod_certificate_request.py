@@ -5,15 +5,18 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from cryptography import x509
-from cryptography.hazmat.primitives.asymmetric import ec, ed448, rsa
+from cryptography.hazmat.primitives.asymmetric import ec, ed448, padding, rsa
 from cryptography.hazmat.primitives.hashes import SHA256
-from cryptography.hazmat.primitives.serialization import Encoding
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from crdkit.apimachinery.meta.version import V1_37
+from crdkit.apimachinery.scheme.runtime_config import configure
 from crdkit.apiserver.auth.access_control import AccessControl
 from tests.support.apiserver.permissions import AllowOnly
+from tests.support.apiserver.registry import MERGE
 
-pytestmark = pytest.mark.parametrize("kube", [V1_37])
+pytestmark = pytest.mark.parametrize("kube", [configure(V1_37, {}, {"api/beta": True}, pytest.fail)])
+BETA = {"of": ("certificates.k8s.io", "v1beta1", "podcertificaterequests"), "namespace": "default"}
 KIND = "PodCertificateRequest"
 KEY = ec.generate_private_key(ec.SECP256R1())
 NAME = x509.Name.from_rfc4514_string("CN=subject")
@@ -112,3 +115,40 @@ async def test_status_needs_the_sign_permission(objects, registry):
     assert 'not permitted to "sign" for signer "example.com/a"' in (await objects.patch(KIND, status=denial)).message
     registry.access_control = AccessControl(AllowOnly("sign signers example.com/*"))
     assert (await objects.patch(KIND, status=denial)).code == 200
+
+
+async def create_with_proof(api, key=KEY, signed=b"a", **fields):
+    """Create a request in the form of v1beta1, which has a public key and its signature of the pod's UID."""
+    pss = padding.PSS(padding.MGF1(SHA256()), padding.PSS.MAX_LENGTH)
+    by_type = {rsa.RSAPrivateKey: (pss, SHA256()), ec.EllipticCurvePrivateKey: (ec.ECDSA(SHA256()),)}
+    proof = key.sign(signed, *next((it for key_type, it in by_type.items() if isinstance(key, key_type)), ()))
+    public = key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+    values = {"pkixPublicKey": public, "proofOfPossession": proof, "stubPKCS10Request": b""} | fields
+    body = {
+        "metadata": {"name": "a"},
+        "spec": spec(**{name: base64.b64encode(it).decode() for name, it in values.items()}),
+    }
+    return await api.request("create", body=body, **BETA)
+
+
+@pytest.mark.parametrize(
+    ("fields", "message"),
+    [
+        ({"signed": b"b"}, "could not verify proof-of-possession"),
+        ({"signed": b"b", "key": rsa.generate_private_key(65537, 3072)}, "could not verify proof-of-possession"),
+        ({"proofOfPossession": b"a" * 10241}, "spec.proofOfPossession: Too long"),
+        ({"key": ec.generate_private_key(ec.SECP224R1())}, "must use curve P256 or P384"),
+        ({"key": ed448.Ed448PrivateKey.generate()}, "unknown public key type"),
+    ],
+)
+async def test_invalid_proof(api, fields, message):
+    assert message in (await create_with_proof(api, **fields)).message
+
+
+async def test_only_v1beta1_shows_and_checks_the_key_of_a_proof(api, objects):
+    assert "pkixPublicKey" in (await create_with_proof(api)).body["spec"]
+    assert "pkixPublicKey" not in (await objects.get(KIND))["spec"]
+    status = {"status": issued(ec.generate_private_key(ec.SECP256R1()))}
+    response = await api.request("patch", "a", status, subresource="status", type=MERGE, **BETA)
+    assert "not issued to the requested public key" in response.message
+    assert (await objects.patch(KIND, status=issued())).code == 200

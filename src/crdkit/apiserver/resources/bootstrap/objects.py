@@ -32,9 +32,20 @@ _GROUP_PRIORITIES: Final = {
 """API group priorities, keyed by the group name up to the first dot. apiregistration.k8s.io has no APIService."""
 _VERSION_PRIORITIES: Final = {
     "v1": 1,
+    "admissionregistration.k8s.io/v1alpha1": 9,
+    "admissionregistration.k8s.io/v1beta1": 12,
     "autoscaling/v2": 30,
+    "certificates.k8s.io/v1beta1": 9,
+    "coordination.k8s.io/v1alpha2": 12,
+    "coordination.k8s.io/v1beta1": 13,
     "flowcontrol.apiserver.k8s.io/v1": 21,
+    "networking.k8s.io/v1beta1": 9,
     "resource.k8s.io/v1": 21,
+    "resource.k8s.io/v1beta1": 9,
+    "scheduling.k8s.io/v1alpha3": 3,
+    "scheduling.k8s.io/v1beta1": 9,
+    "storage.k8s.io/v1beta1": 9,
+    "storagemigration.k8s.io/v1beta1": 9,
 }
 _DEFAULT_VERSION_PRIORITY: Final = 15
 

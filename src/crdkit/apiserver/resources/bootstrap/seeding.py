@@ -25,7 +25,7 @@ async def seed(cache: Cache, resources: Iterable[Resource], objects: Iterable[Js
     """Create a cluster's initial ``objects`` if they are missing, bypassing admission and validation.
 
     This also restores rules and subjects that were removed from the default RBAC roles and bindings, unless other
-    servers share the storage. ``resources`` must include a `Resource` for each object's kind.
+    servers share the storage. An object whose kind is not among the ``resources`` is left out.
     """
     # Concurrent writes share one storage transaction.
     await asyncio.gather(*(_put(cache, entry) for entry in _pending_writes(cache, resources, objects)))
@@ -52,7 +52,9 @@ def _pending_writes(cache: Cache, resources: Iterable[Resource], objects: Iterab
     by_kind = {(resource.info.api_version, resource.info.kind): resource for resource in resources}
     now = time.now()
     for obj in objects:
-        resource, metadata = by_kind[obj["apiVersion"], obj["kind"]], obj["metadata"]
+        resource, metadata = by_kind.get((obj["apiVersion"], obj["kind"])), obj["metadata"]
+        if resource is None:
+            continue
         key = resource.info.key(metadata.get("namespace", ""), metadata["name"])
         if cache.missing([key]):
             _stamp(obj, now)

@@ -1,6 +1,6 @@
 """Removes the fields of built-in objects whose feature gates are off, as the type tables mark them."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -18,7 +18,7 @@ class _Branch(NamedTuple):
     name: str
     disabled_by: str
     container: str
-    children: tuple[_Branch, ...]
+    children: Sequence[_Branch]
 
 
 def drop_disabled_fields(type_name: str, new: JsonObject, old: JsonObject | None, kube: KubeVersion) -> None:
@@ -34,7 +34,7 @@ def drop_disabled_fields(type_name: str, new: JsonObject, old: JsonObject | None
                 parent.pop(branch.name, None)
 
 
-def _disabled(obj: JsonObject, branches: tuple[_Branch, ...]) -> Iterator[tuple[JsonObject, _Branch]]:
+def _disabled(obj: JsonObject, branches: Sequence[_Branch]) -> Iterator[tuple[JsonObject, _Branch]]:
     """Yield each disabled field that is set in or below ``obj``, with the object that holds it."""
     for branch in branches:
         if (value := obj.get(branch.name)) is None:
@@ -47,16 +47,18 @@ def _disabled(obj: JsonObject, branches: tuple[_Branch, ...]) -> Iterator[tuple[
 
 
 @cache
-def _branches(type_name: str, kube: KubeVersion) -> tuple[_Branch, ...]:
+def _branches(type_name: str, kube: KubeVersion) -> Sequence[_Branch]:
     if type_name.startswith(("meta.", *_RECURSIVE_TYPES)):  # These have no gates.
         return ()
-    branches = []
+    branches: list[_Branch] = []
     for name, field in json_fields(type_name, kube).items():
         if name == "volumeClaimTemplates":  # Their fields are dropped only from the claims that are made from them.
             continue
         gates = field.options.get("gates", "")
         disabled = gates and not all(is_enabled(gate, kube) for gate in gates.split(","))
         container, element = split_container(field.type)
-        if (children := _branches(element, kube)) or disabled:
+        is_recursive = element == type_name
+        children = branches if is_recursive else _branches(element, kube)
+        if children or disabled or is_recursive:
             branches.append(_Branch(name, gates if disabled else "", container, children))
-    return tuple(branches)
+    return branches

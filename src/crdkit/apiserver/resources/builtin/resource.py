@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import override
+from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import ConversionFailed
@@ -32,6 +32,9 @@ from crdkit.apiserver.storage.types import Entry
 from crdkit.options.declarations import Options
 from crdkit.options.values import DEFAULT_OPTIONS
 
+_RICHER_IN_BETA: Final = ("PodCertificateRequest",)
+"""The kinds whose beta version has fields that would be lost if they were stored in the stable one."""
+
 
 class BuiltinResource(Resource):
     """The REST resource for one API version of a built-in kind, such as apps/v1 deployments.
@@ -45,7 +48,8 @@ class BuiltinResource(Resource):
         self._versions = {row.api_version: row for row in known_kinds(kube) if row.kind == kind.kind}
         # Where kube-apiserver stores an optional version, we store the most stable one, which it can read too.
         stored = self._versions.get(kind.stored_as, kind)
-        self._stored_kind = next(iter(self._versions.values())) if stored.optional else stored
+        is_replaced = stored.optional and kind.kind not in _RICHER_IN_BETA
+        self._stored_kind = next(iter(self._versions.values())) if is_replaced else stored
         super().__init__(
             ResourceInfo(
                 kube=kube,

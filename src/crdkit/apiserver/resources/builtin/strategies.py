@@ -17,6 +17,7 @@ STRATEGIES: Final = {
     "ClusterRoleBinding": "role_binding",
     "ClusterTrustBundle": "cluster_trust_bundle",
     "ComponentStatus": "component_status",
+    "CompositePodGroup": "pod_group",
     "ConfigMap": "config_map",
     "ControllerRevision": "controller_revision",
     "CronJob": "cron_job",
@@ -35,6 +36,7 @@ STRATEGIES: Final = {
     "IngressClass": "ingress_class",
     "Job": "job",
     "Lease": "lease",
+    "LeaseCandidate": "lease_candidate",
     "LimitRange": "quota.limit_range",
     "LocalSubjectAccessReview": "access_review",
     "MutatingAdmissionPolicy": "strategies",
@@ -48,6 +50,7 @@ STRATEGIES: Final = {
     "Pod": "pod.strategy",
     "PodCertificateRequest": "pod_certificate_request",
     "PodDisruptionBudget": "pod_disruption_budget",
+    "PodGroup": "pod_group",
     "PodTemplate": "pod_template",
     "PriorityClass": "priority_class",
     "PriorityLevelConfiguration": "strategies",
@@ -77,6 +80,7 @@ STRATEGIES: Final = {
     "ValidatingWebhookConfiguration": "strategies",
     "VolumeAttachment": "volume_attachment",
     "VolumeAttributesClass": "classes",
+    "Workload": "workload",
 }
 """By kind, the module that defines the class ``<Kind>Strategy``, in the package named after the kind's API group."""
 

@@ -49,6 +49,13 @@ from crdkit.apiserver.resources.core.pod.validation.volumes import validate_volu
 from crdkit.apiserver.resources.core.pod.validation.windows import OS, validate_host_process, validate_os_fields
 
 
+def _validate_group(group: JsonObject, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
+    if "podGroupName" in group:
+        yield from DNS_SUBDOMAIN(group["podGroupName"], path / "podGroupName", scope)
+    else:
+        yield errors.invalid(path / "podGroupName", None, "must specify one of: `podGroupName`")
+
+
 def _validate_network(network: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
     if not is_enabled(NETWORK_GATE, scope.kube):
         yield errors.forbidden(path, f"the {NETWORK_GATE} feature gate is disabled")
@@ -89,6 +96,8 @@ _SPEC: Final = struct(
     preemptionPolicy=PREEMPTION_POLICY,
     overhead=validate_overhead,
     os=OS,
+    workloadRef=struct(name=DNS_SUBDOMAIN, podGroup=DNS_LABEL, podGroupReplicaKey=DNS_LABEL),
+    schedulingGroup=_validate_group,
 )
 
 
