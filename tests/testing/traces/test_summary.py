@@ -309,6 +309,13 @@ def test_404_of_something_else_than_the_object(server: Server, http: httpx2.Clie
     assert crd.endswith("nothing was served at /apis/example.com/v1/namespaces/default/absent/a/status")
 
 
+def test_requests_for_lacking_alpha_apis_are_named(server: Server, http: httpx2.Client) -> None:
+    http.get("/apis/lifecycle.k8s.io/v1alpha1")
+    http.get("/apis/resource.k8s.io/v1alpha3/devicetaintrules")
+    (line,) = facts(server, "serves alpha APIs")
+    assert line.startswith("lifecycle.k8s.io/v1alpha1, resource.k8s.io/v1alpha3/devicetaintrules (404;")
+
+
 def test_events_that_differ_only_in_their_object_are_counted(server: Server, http: httpx2.Client) -> None:
     for name in ("red", "blue"):
         subject = {"kind": "Kite", "namespace": "default", "name": name}

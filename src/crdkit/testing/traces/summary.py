@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.trace.entries import Category
 from crdkit.apiserver.trace.lines import Note, ObjectId, Request, Wait
 from crdkit.checkers.public import escaping
-from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
+from crdkit.testing.traces import awaited, controllers, events, lacking_apis, rejections, stuck, waits, writes
 from crdkit.testing.traces.controllers import NO_COLLECTOR, NOT_SIMULATED
 from crdkit.testing.traces.facts import (
     SERVICE_ACCOUNT,
@@ -65,6 +65,7 @@ _WAITS: Final = "Waited for"
 _LAST_READS: Final = "Read last"
 _FACTS: Final = "Facts"
 _NOT_SIMULATED: Final = "Not simulated"
+_LACKING: Final = "Requested, but not implemented by crdkit"
 _NOTHING: Final = "The trace has no rejected request or dropped field, and no wait was recognized."
 
 
@@ -109,6 +110,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
         topics = [
             Topic(_WAITS, [wait.fact for wait in described], len(described)),
             Topic(_LAST_READS, [read.fact for read in reads], len(reads)),
+            Topic(_LACKING, lacking_apis.find(sections), 1),
             *_ranked(findings, periods, names),
         ]
     omissions = [f"other waits ({len(all_periods) - len(periods):,})"] if len(all_periods) > len(periods) else []
