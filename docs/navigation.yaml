@@ -69,6 +69,7 @@ subtrees:
   - file: docs/reference/simulation
   - file: docs/reference/programs
   - file: docs/reference/server
+  - file: docs/reference/access
   - file: benchmarks/README
   - file: SECURITY
   - file: CHANGELOG

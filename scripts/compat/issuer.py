@@ -37,6 +37,14 @@ def _jwk(name: str) -> dict[str, Any]:
     return {**algorithm.to_jwk(_key(name).public_key(), as_dict=True), "kid": name, "use": "sig"}
 
 
+@cache  # Converting an RSA key is slow.
+def _signer(name: str, algorithm: str) -> jwt.PyJWK | None:
+    if algorithm == "none":
+        return None
+    key = b"a shared secret of at least 32 bytes" if algorithm == "HS256" else _key(name)
+    return jwt.PyJWK(jwt.get_algorithm_by_name(algorithm).to_jwk(key, as_dict=True), algorithm)
+
+
 def sign(claims: Mapping[str, Any], algorithm: str = "RS256", key: str = "", key_id: str | None = None) -> str:
     """Return a token. ``exp`` and ``nbf`` are seconds from now, and ``exp`` is an hour unless it is given or None.
 
@@ -48,5 +56,4 @@ def sign(claims: Mapping[str, Any], algorithm: str = "RS256", key: str = "", key
     for name in ("exp", "nbf"):
         if (seconds := payload.pop(name, None)) is not None:
             payload[name] = int(time.time()) + seconds
-    secret = {"none": None, "HS256": "a shared secret of at least 32 bytes"}.get(algorithm, _key(key))
-    return jwt.encode(payload, secret, algorithm, headers={"kid": key_id} if key_id else None)
+    return jwt.encode(payload, _signer(key, algorithm), algorithm, headers={"kid": key_id} if key_id else None)

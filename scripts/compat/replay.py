@@ -24,6 +24,7 @@ TOPIC.expect.json, by Kubernetes version. There are these types of step:
   - sleep: 0.5
   - jwt: {iss: "${WEBHOOK}/issuer/a"}      # define ${JWT} as a token with these claims; see issuer.py
     sign: {algorithm: ES256}
+  - legacy: {namespace: a, ...}            # define ${JWT} as a legacy ServiceAccount token
   - claims: ${token}                       # compare a token's lifetime and audiences
   - write: {a.yaml: CONTENT}               # replace files in ${DIR}
 

@@ -20,6 +20,7 @@ from urllib.parse import quote
 
 import jwt
 
+from crdkit.apiserver.auth.service_accounts.keys import KeySet, parse_private_key
 from scripts.compat import issuer
 from scripts.compat.case_files import Case, substitute, value_at
 from scripts.compat.comparison import Normalizer, Result, redact
@@ -125,6 +126,9 @@ class CaseRun:
         if "jwt" in step:
             self._variables["JWT"] = issuer.sign(step["jwt"], **step.get("sign", {}))
             return {}
+        if "legacy" in step:
+            self._variables["JWT"] = _legacy_token(step["legacy"], Path(self._variables["DIR"], "sa.key"))
+            return {}
         if "claims" in step:
             return _lifetime(jwt.decode(step["claims"], options={"verify_signature": False}))
         if "write" in step:
@@ -224,6 +228,14 @@ def write_files(directory: Path, files: Mapping[str, Any]) -> None:
     """Write files by their names. Any content but a string is written as JSON."""
     for name, content in files.items():
         (directory / name).write_text(content if isinstance(content, str) else json.dumps(content), encoding="utf-8")
+
+
+def _legacy_token(fields: Mapping[str, str], key: Path) -> str:
+    claims = {f"kubernetes.io/serviceaccount/{name}": value for name, value in fields.items()}
+    subject = f"system:serviceaccount:{fields['namespace']}:{fields['service-account.name']}"
+    return KeySet(parse_private_key(key.read_bytes()), []).sign(
+        {"iss": "kubernetes/serviceaccount", "sub": subject, **claims}
+    )
 
 
 def _lifetime(claims: Mapping[str, Any]) -> Result:

@@ -143,6 +143,18 @@ class AuthReview(WebhookResponse):
     def do_user(self, name: str) -> None:
         self.status.update(authenticated=True, user={"username": name})
 
+    def do_version(self, version: str) -> None:
+        self.review["apiVersion"] = f"{self.review['apiVersion'].partition('/')[0]}/{version}"
+
+    def do_failonce(self, status: str) -> None:
+        if self.call["count"] == 1:
+            self.do_http(status)
+
+    def do_counted(self) -> None:
+        """Authenticate a token only from its second review on, as a user whose name is the number of reviews."""
+        if self.call["count"] > 1:
+            self.do_user(str(self.call["count"]))
+
     def do_echo(self, path: str, field: str) -> None:
         """Put a part of the received review into a field of the status."""
         self.status[field] = self._received_json(path)

@@ -91,24 +91,27 @@ class Application:
     async def _check_access(self, request: HttpRequest) -> HttpResponse | None:
         """Authenticate and authorize a request, without reading its body. Return the 403 response if it is denied.
 
-        Raises `StatusError` for invalid credentials, forbidden impersonation, and a web page without credentials.
+        Raises `StatusError` for invalid credentials, forbidden impersonation, and a web page without credentials,
+        and `PlainTextError` if an authorizer has failed.
         """
         try:
-            filters.authenticate(self._authenticator, request)
+            await filters.authenticate(self._authenticator, request)
         except StatusError:
             if not self._cache.shared:
                 raise
             await self._cache.catch_up()  # Another server may have just created the token's account or signing key.
-            filters.authenticate(self._authenticator, request)
+            await filters.authenticate(self._authenticator, request)
         if self._cache.shared and filters.needs_current_state(request):
             await self._cache.catch_up()  # RBAC and reads must see the writes of other servers on the same etcd.
         if headers := request.headers.with_prefix(b"impersonate-"):
-            request.user = impersonate(request.user, headers, request.info, self._authorizer, self._kube)
-        decision = request.decision = self._authorizer.authorize(request.user, request.info)
+            request.user = await impersonate(request.user, headers, request.info, self._authorizer, self._kube)
+        decision = request.decision = await self._authorizer.authorize(request.user, request.info)
         if decision.allowed:
             if request.authenticated_user is ANONYMOUS:
                 reject_web_page(request)
             return None
+        if decision.error:
+            raise filters.authorization_failure(request, decision)
         return await error_response(request, forbidden_error(request.user, request.info, decision), NOSNIFF)
 
     def stop(self) -> None:

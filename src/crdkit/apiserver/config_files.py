@@ -1,12 +1,17 @@
 """Reads the YAML or JSON files that configure a server, such as an AuthenticationConfiguration."""
 
 import logging
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable, Iterator
+from functools import reduce
+from operator import truediv
 from pathlib import Path
 
 import msgspec
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json
 
 logger = logging.getLogger(__name__)
@@ -49,6 +54,15 @@ def _without_nulls(value: Json) -> Json:
     if isinstance(value, dict):
         return {key: _without_nulls(item) for key, item in value.items() if item is not None}
     return [_without_nulls(item) for item in value] if isinstance(value, list) else value
+
+
+def duplicates(values: Iterable[str], path: FieldPath, *below: str) -> Iterator[FieldError]:
+    """Yield an error for each repeated value, unless it is empty. Each is ``below`` an item of the list at ``path``."""
+    seen = set()
+    for index, value in enumerate(values):
+        if value and value in seen:
+            yield errors.duplicate(reduce(truediv, below, path / index), value)
+        seen.add(value)
 
 
 class ReloadedFile[T]:

@@ -5,7 +5,7 @@ import logging
 from contextlib import suppress
 from typing import Final, Protocol
 
-from crdkit.apimachinery.gocompat import duration, json
+from crdkit.apimachinery.gocompat import duration, fmt, json
 from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import (
@@ -19,7 +19,8 @@ from crdkit.apimachinery.meta.status import (
 )
 from crdkit.apiserver.auth import certificates
 from crdkit.apiserver.auth.authentication import Authenticator, split_token_subprotocol
-from crdkit.apiserver.auth.service_accounts.tokens import ExpiredToken
+from crdkit.apiserver.auth.authorization import Decision, escape_html
+from crdkit.apiserver.auth.token_reviews import ExpiredToken
 from crdkit.apiserver.auth.user import ANONYMOUS, User
 from crdkit.apiserver.endpoints import negotiation, rendering, warnings
 from crdkit.apiserver.endpoints.messages import TEXT, HttpRequest, HttpResponse
@@ -59,23 +60,25 @@ def timeout_seconds(request: HttpRequest) -> float:
     return seconds if 0 < seconds < MAX_REQUEST_SECONDS else MAX_REQUEST_SECONDS
 
 
-def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
+async def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
     """Set the request's user from a front proxy's headers, its client certificate or its bearer token, if any.
 
-    Raises `StatusError` (401) for invalid credentials.
+    Raises `StatusError` (401) for invalid credentials, and for missing ones unless the path is open to anybody.
     """
     try:
-        user = _certificate_user(authenticator, request) or _bearer_user(authenticator, request)
+        user = await _certificate_user(authenticator, request) or await _bearer_user(authenticator, request)
     except StatusError as error:
         if isinstance(error.__cause__, ExpiredToken):
             request.expired_user = error.__cause__.subject
         raise
     if user is ANONYMOUS and request.client_certificate and authenticator.front_proxy:
         raise unauthorized()  # The certificate is neither that of a client nor that of a proxy which names a user.
+    if user is ANONYMOUS and authenticator.open_paths is not None and request.path not in authenticator.open_paths:
+        raise unauthorized()
     request.user = request.authenticated_user = user
 
 
-def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> User | None:
+async def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> User | None:
     if request.client_certificate is None:
         return None
     certificate, der = request.client_certificate
@@ -83,39 +86,47 @@ def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> Use
         # kubectl --token also sends the kubeconfig's certificate. If that counted, a test of RBAC would always pass.
         if request.headers.get(b"authorization"):
             return None
-        return _subprotocol_user(authenticator, request) or certificates.user_from_certificate(certificate, der)
+        return await _subprotocol_user(authenticator, request) or certificates.user_from_certificate(certificate, der)
     if token := authenticator.certificate_tokens.get(der):
         if request.headers.get(b"authorization"):
             return None
-        return _subprotocol_user(authenticator, request) or authenticator.authenticate(f"Bearer {token}", [])
+        return await _subprotocol_user(authenticator, request) or await authenticator.authenticate(
+            f"Bearer {token}", []
+        )
     if authenticator.front_proxy is None:
         return certificates.user_from_certificate(certificate, der)
     return authenticator.front_proxy.user(certificate, der, request.headers.with_prefix(b""))
 
 
-def _bearer_user(authenticator: Authenticator, request: HttpRequest) -> User:
+async def _bearer_user(authenticator: Authenticator, request: HttpRequest) -> User:
     """Return the user of the first valid token: that of the Authorization header, or that of a WebSocket."""
     try:
-        user = authenticator.authenticate(request.headers.get(b"authorization"), request.warnings)
+        user = await authenticator.authenticate(request.headers.get(b"authorization"), request.warnings)
     except StatusError:
-        if subprotocol_user := _subprotocol_user(authenticator, request):
+        if subprotocol_user := await _subprotocol_user(authenticator, request):
             return subprotocol_user
         raise
     if user is ANONYMOUS:
-        return _subprotocol_user(authenticator, request) or ANONYMOUS
+        return await _subprotocol_user(authenticator, request) or ANONYMOUS
     return user
 
 
-def _subprotocol_user(authenticator: Authenticator, request: HttpRequest) -> User | None:
+async def _subprotocol_user(authenticator: Authenticator, request: HttpRequest) -> User | None:
     """Return the user of the token among a WebSocket's subprotocols, if any, and remove that subprotocol."""
     if not request.wants_websocket:
         return None
     token, others = split_token_subprotocol(request.headers.tokens(b"sec-websocket-protocol"))
     if not token:
         return None
-    user = authenticator.authenticate_token(token)
+    user = await authenticator.authenticate_token(token)
     request.headers = request.headers.replaced(b"sec-websocket-protocol", ",".join(others))
     return user
+
+
+def authorization_failure(request: HttpRequest, decision: Decision) -> PlainTextError:
+    """Return the 500 error for a request that no authorizer has allowed, and that one could not decide."""
+    target = request.path + (f"?{request.raw_query.decode(errors='replace')}" if request.raw_query else "")
+    return PlainTextError(500, escape_html(f"Internal Server Error: {fmt.quote(target)}: {decision.error}\n"))
 
 
 def needs_current_state(request: HttpRequest) -> bool:

@@ -87,11 +87,6 @@ class Settings:
         return not self.shares_real_cluster if chosen is None else chosen
 
     @property
-    def rbac(self) -> bool:
-        """Whether requests are authorized with RBAC. If False, every request is allowed."""
-        return self.options["authorization_mode"] == "RBAC"
-
-    @property
     def client_ca_file(self) -> Path | None:
         """The CA bundle that verifies client certificates."""
         return optional_path(self.options["client_ca_file"])

@@ -182,7 +182,9 @@ class ServerOptions(TypedDict, total=False):
         _cluster("Address in the endpoints of the Service default/kubernetes.", described_default="the server's own"),
     ]
     external_hostname: Annotated[
-        syntax.Text, _cluster("Host in the server's discovery documents.", described_default="the advertised address")
+        str | None,
+        Syntax("HOST"),
+        _cluster("Host in the server's discovery documents.", described_default="the advertised address"),
     ]
     endpoint_reconciler_type: Annotated[
         str,
@@ -233,7 +235,7 @@ class ServerOptions(TypedDict, total=False):
         syntax.BOOLEAN,
         _auth(
             "Treat a request without credentials as system:anonymous, instead of responding with 401.",
-            described_default="true",
+            described_default="true, but false with AlwaysAllow over TLS",
         ),
     ]
     authentication_config: Annotated[

@@ -41,8 +41,8 @@ LIST = RequestAttributes("list", "g", "kites", "ns")
         ),
     ],
 )
-def test_impersonated_identity(headers: list[tuple[str, str]], user: User) -> None:
-    assert impersonate(ALICE, headers, LIST, AlwaysAllow(), V1_36) == user
+async def test_impersonated_identity(headers: list[tuple[str, str]], user: User) -> None:
+    assert await impersonate(ALICE, headers, LIST, AlwaysAllow(), V1_36) == user
 
 
 @pytest.mark.parametrize(
@@ -60,7 +60,7 @@ def test_impersonated_identity(headers: list[tuple[str, str]], user: User) -> No
 )
 async def test_impersonation_requires_permission(rbac: RbacStore, kube: KubeVersion, message: str) -> None:
     with pytest.raises(StatusError) as raised:
-        impersonate(ALICE, [("impersonate-user", "carol")], LIST, RbacAuthorizer(rbac.resolver), kube)
+        await impersonate(ALICE, [("impersonate-user", "carol")], LIST, RbacAuthorizer(rbac.resolver), kube)
     assert raised.value.status["message"] == message
 
 
@@ -70,10 +70,10 @@ async def test_each_name_must_be_allowed(rbac: RbacStore) -> None:
     )
     await rbac.bind("b", "r", {"kind": "User", "name": "alice"})
     authorizer = RbacAuthorizer(rbac.resolver)
-    assert impersonate(ALICE, [("impersonate-user", "carol")], LIST, authorizer, V1_36).name == "carol"
+    assert (await impersonate(ALICE, [("impersonate-user", "carol")], LIST, authorizer, V1_36)).name == "carol"
     for headers in ([("impersonate-user", "dave")], [("impersonate-user", "carol"), ("impersonate-group", "x")]):
         with pytest.raises(StatusError):
-            impersonate(ALICE, headers, LIST, authorizer, V1_36)
+            await impersonate(ALICE, headers, LIST, authorizer, V1_36)
 
 
 @pytest.mark.parametrize(
@@ -84,16 +84,16 @@ async def test_each_name_must_be_allowed(rbac: RbacStore) -> None:
         ([("impersonate-extra-k", "v")], 'UID:"", Groups:[]string(nil), Extra:map[string][]string{"k":{"v"}}'),
     ],
 )
-def test_groups_uids_and_extras_need_a_user(headers: list[tuple[str, str]], fields: str) -> None:
+async def test_groups_uids_and_extras_need_a_user(headers: list[tuple[str, str]], fields: str) -> None:
     with pytest.raises(StatusError) as raised:
-        impersonate(ALICE, headers, RequestAttributes.for_path("get", "/version"), AlwaysAllow(), V1_36)
+        await impersonate(ALICE, headers, RequestAttributes.for_path("get", "/version"), AlwaysAllow(), V1_36)
     message = f'requested &user.DefaultInfo{{Name:"", {fields}}} without impersonating a user name'
     assert (raised.value.code, raised.value.status["message"]) == (400, message)
 
 
-def test_missing_username_is_an_internal_error_in_1_33() -> None:
+async def test_missing_username_is_an_internal_error_in_1_33() -> None:
     with pytest.raises(PlainTextError) as raised:
-        impersonate(
+        await impersonate(
             ALICE, [("impersonate-group", "x")], RequestAttributes.for_path("get", "/version"), AlwaysAllow(), V1_33
         )
     message = 'Internal Server Error: "/version": requested [{Group  x    }] without impersonating a user\n'
@@ -140,11 +140,11 @@ async def test_constrained_permissions_are_sufficient(
     await rbac.role("r", *rules, request_rule)
     await rbac.bind("b", "r", {"kind": "User", "name": "alice"})
     authorizer = RbacAuthorizer(rbac.resolver)
-    assert impersonate(ALICE, headers, LIST, authorizer, V1_36).groups == groups
+    assert (await impersonate(ALICE, headers, LIST, authorizer, V1_36)).groups == groups
     with pytest.raises(StatusError):
-        impersonate(ALICE, headers, RequestAttributes("delete", "g", "kites", "ns"), authorizer, V1_36)
+        await impersonate(ALICE, headers, RequestAttributes("delete", "g", "kites", "ns"), authorizer, V1_36)
     with pytest.raises(StatusError):
-        impersonate(ALICE, headers, LIST, authorizer, V1_33)
+        await impersonate(ALICE, headers, LIST, authorizer, V1_33)
 
 
 async def allow_mode(rbac: RbacStore, mode: str, **fields: Any) -> RbacAuthorizer:
@@ -176,10 +176,10 @@ async def allow_mode(rbac: RbacStore, mode: str, **fields: Any) -> RbacAuthorize
 async def test_prohibited_values_need_the_legacy_verb(rbac: RbacStore, header, value, message, repeats) -> None:
     headers = [("impersonate-user", "x")] + [(f"impersonate-{header}", value)] * repeats
     with pytest.raises(StatusError) as raised:
-        impersonate(ALICE, headers, LIST, await allow_mode(rbac, "user-info"), V1_36)
+        await impersonate(ALICE, headers, LIST, await allow_mode(rbac, "user-info"), V1_36)
     assert raised.value.code == 403
     assert message in str(raised.value)
-    assert impersonate(ALICE, headers, LIST, AlwaysAllow(), V1_36).name == "x"
+    assert (await impersonate(ALICE, headers, LIST, AlwaysAllow(), V1_36)).name == "x"
 
 
 @pytest.mark.parametrize(
@@ -197,18 +197,21 @@ async def test_prohibited_values_need_the_legacy_verb(rbac: RbacStore, header, v
 async def test_mode_covers_only_its_own_identities(rbac: RbacStore, mode, name, groups) -> None:
     headers = [("impersonate-user", name)] + [("impersonate-group", group) for group in groups]
     with pytest.raises(StatusError):
-        impersonate(ALICE, headers, LIST, await allow_mode(rbac, mode), V1_36)
+        await impersonate(ALICE, headers, LIST, await allow_mode(rbac, mode), V1_36)
 
 
 async def test_service_account_may_impersonate_only_its_own_node(rbac: RbacStore) -> None:
     agent = User("system:serviceaccount:a:b", ("dev",), extra={"authentication.kubernetes.io/node-name": ("a",)})
     authorizer = await allow_mode(rbac, "associated-node")
-    assert "system:nodes" in impersonate(agent, [("impersonate-user", "system:node:a")], LIST, authorizer, V1_36).groups
+    assert (
+        "system:nodes"
+        in (await impersonate(agent, [("impersonate-user", "system:node:a")], LIST, authorizer, V1_36)).groups
+    )
     with pytest.raises(StatusError):
-        impersonate(agent, [("impersonate-user", "system:node:b")], LIST, authorizer, V1_36)
+        await impersonate(agent, [("impersonate-user", "system:node:b")], LIST, authorizer, V1_36)
 
 
 @pytest.mark.slow
-def test_many_extra_values_are_parsed_in_linear_time() -> None:
+async def test_many_extra_values_are_parsed_in_linear_time() -> None:
     headers = [("impersonate-user", "a")] + [("impersonate-extra-a.io%2fb", "c")] * 200_000
-    assert len(impersonate(ALICE, headers, LIST, AlwaysAllow(), V1_36).extra["a.io/b"]) == 200_000
+    assert len((await impersonate(ALICE, headers, LIST, AlwaysAllow(), V1_36)).extra["a.io/b"]) == 200_000

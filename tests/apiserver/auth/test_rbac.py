@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apiserver.auth.attributes import RequestAttributes
-from crdkit.apiserver.auth.authorization import ALLOWED, NO_OPINION, Decision
+from crdkit.apiserver.auth.authorization import ALLOWED, NO_OPINION, Chain, Decision
 from crdkit.apiserver.auth.rbac import RbacAuthorizer
 from crdkit.apiserver.auth.rule_resolver import RuleResolver
 from crdkit.apiserver.auth.rules import PolicyRule
@@ -23,11 +23,14 @@ def allowed(source: str) -> Decision:
 
 
 async def test_masters_are_always_allowed(rbac: RbacStore) -> None:
-    assert RbacAuthorizer(rbac.resolver).authorize(User("root", ("system:masters",)), GET) == ALLOWED
+    assert (
+        await Chain({"rbac": RbacAuthorizer(rbac.resolver)}, V1_36).authorize(User("root", ("system:masters",)), GET)
+        == ALLOWED
+    )
 
 
 async def test_users_without_roles_are_denied(rbac: RbacStore) -> None:
-    assert RbacAuthorizer(rbac.resolver).authorize(ALICE, GET) == NO_OPINION
+    assert await RbacAuthorizer(rbac.resolver).authorize(ALICE, GET) == NO_OPINION
 
 
 @pytest.mark.parametrize(
@@ -43,7 +46,7 @@ async def test_users_without_roles_are_denied(rbac: RbacStore) -> None:
 async def test_binding_grants_its_role_to_its_subjects(rbac: RbacStore, subject: dict[str, str], source: str) -> None:
     await rbac.role("r", RULE, namespace="ns")
     await rbac.bind("b", "r", subject, namespace="ns")
-    assert RbacAuthorizer(rbac.resolver).authorize(ALICE, GET) == (allowed(source) if source else NO_OPINION)
+    assert await RbacAuthorizer(rbac.resolver).authorize(ALICE, GET) == (allowed(source) if source else NO_OPINION)
 
 
 @pytest.mark.parametrize(
@@ -63,16 +66,16 @@ async def test_service_account_namespace_defaults_to_that_of_the_binding(
     await rbac.role("r", RULE, namespace="ns")
     await rbac.bind("b", "r", subject, namespace="ns")
     robot = User("system:serviceaccount:ns:robot", ("system:serviceaccounts",))
-    assert RbacAuthorizer(rbac.resolver).authorize(robot, GET) == (allowed(source) if source else NO_OPINION)
+    assert await RbacAuthorizer(rbac.resolver).authorize(robot, GET) == (allowed(source) if source else NO_OPINION)
 
 
 async def test_role_binding_applies_only_in_its_namespace(rbac: RbacStore) -> None:
     await rbac.role("r", RULE)
     await rbac.bind("b", "r", {"kind": "User", "name": "alice"}, namespace="ns", kind="ClusterRole")
     authorizer = RbacAuthorizer(rbac.resolver)
-    assert authorizer.authorize(ALICE, GET) == allowed('RoleBinding "b/ns" of ClusterRole "r" to User "alice"')
-    assert authorizer.authorize(ALICE, CLUSTER_LIST) == NO_OPINION
-    assert authorizer.authorize(ALICE, RequestAttributes("get", "g", "kites", "other", "a")) == NO_OPINION
+    assert await authorizer.authorize(ALICE, GET) == allowed('RoleBinding "b/ns" of ClusterRole "r" to User "alice"')
+    assert await authorizer.authorize(ALICE, CLUSTER_LIST) == NO_OPINION
+    assert await authorizer.authorize(ALICE, RequestAttributes("get", "g", "kites", "other", "a")) == NO_OPINION
 
 
 async def test_cluster_role_binding_applies_everywhere(rbac: RbacStore) -> None:
@@ -80,19 +83,18 @@ async def test_cluster_role_binding_applies_everywhere(rbac: RbacStore) -> None:
     await rbac.bind("b", "r", {"kind": "Group", "name": "dev"})
     authorizer = RbacAuthorizer(rbac.resolver)
     expected = allowed('ClusterRoleBinding "b" of ClusterRole "r" to Group "dev"')
-    assert authorizer.authorize(ALICE, GET) == expected
-    assert authorizer.authorize(ALICE, CLUSTER_LIST) == expected
+    assert await authorizer.authorize(ALICE, GET) == expected
+    assert await authorizer.authorize(ALICE, CLUSTER_LIST) == expected
 
 
 async def test_missing_roles_are_reported(rbac: RbacStore) -> None:
     await rbac.bind("b", "gone", {"kind": "User", "name": "alice"})
     await rbac.bind("c", "away", {"kind": "User", "name": "alice"}, namespace="ns")
-    authorizer = RbacAuthorizer(rbac.resolver, V1_36)
+    authorizer = RbacAuthorizer(rbac.resolver)
     assert (
-        authorizer.authorize(ALICE, CLUSTER_LIST).reason
-        == 'RBAC: clusterrole.rbac.authorization.k8s.io "gone" not found'
-    )
-    assert authorizer.authorize(ALICE, GET).reason == (
+        await authorizer.authorize(ALICE, CLUSTER_LIST)
+    ).reason == 'RBAC: clusterrole.rbac.authorization.k8s.io "gone" not found'
+    assert (await authorizer.authorize(ALICE, GET)).reason == (
         'RBAC: [clusterrole.rbac.authorization.k8s.io "gone" not found, role.rbac.authorization.k8s.io "away" not found]'
     )
 
@@ -101,13 +103,13 @@ async def test_changes_apply_immediately(rbac: RbacStore) -> None:
     await rbac.role("r", RULE)
     await rbac.bind("b", "r", {"kind": "User", "name": "alice"})
     authorizer = RbacAuthorizer(rbac.resolver)
-    assert authorizer.authorize(ALICE, CLUSTER_LIST).allowed
+    assert (await authorizer.authorize(ALICE, CLUSTER_LIST)).allowed
     await rbac.role("r", {**RULE, "verbs": ["get"]})
-    assert not authorizer.authorize(ALICE, CLUSTER_LIST).allowed
+    assert not (await authorizer.authorize(ALICE, CLUSTER_LIST)).allowed
     await rbac.role("r", RULE)
-    assert authorizer.authorize(ALICE, CLUSTER_LIST).allowed
+    assert (await authorizer.authorize(ALICE, CLUSTER_LIST)).allowed
     await rbac.delete("/registry/clusterrolebindings/b")
-    assert not authorizer.authorize(ALICE, CLUSTER_LIST).allowed
+    assert not (await authorizer.authorize(ALICE, CLUSTER_LIST)).allowed
 
 
 async def test_permissions_list_all_rules(rbac: RbacStore) -> None:
@@ -125,8 +127,10 @@ async def test_requests_leave_nothing_in_memory(rbac: RbacStore) -> None:
     try:
         for number in range(100):
             name = f"{number:010000}"
-            assert not authorizer.authorize(User(name, (name,)), RequestAttributes("get", "", name, name)).allowed
-            assert not authorizer.authorize(ALICE, RequestAttributes.for_path("get", name)).allowed
+            assert not (
+                await authorizer.authorize(User(name, (name,)), RequestAttributes("get", "", name, name))
+            ).allowed
+            assert not (await authorizer.authorize(ALICE, RequestAttributes.for_path("get", name))).allowed
         assert tracemalloc.get_traced_memory()[0] < 100_000
     finally:
         tracemalloc.stop()
@@ -137,7 +141,7 @@ async def test_existing_bindings_are_loaded_and_removed_subjects_lose_access(rba
     await rbac.role("r", RULE)
     await rbac.bind("b", "r", dev, alice, alice)
     authorizer = RbacAuthorizer(RuleResolver(rbac.cache))
-    assert authorizer.authorize(ALICE, GET) == allowed('ClusterRoleBinding "b" of ClusterRole "r" to Group "dev"')
+    assert await authorizer.authorize(ALICE, GET) == allowed('ClusterRoleBinding "b" of ClusterRole "r" to Group "dev"')
     assert len(authorizer.permissions(ALICE, "ns").rules) == 1
     await rbac.bind("b", "r", {"kind": "User", "name": "bob"})
-    assert authorizer.authorize(ALICE, GET) == NO_OPINION
+    assert await authorizer.authorize(ALICE, GET) == NO_OPINION

@@ -11,7 +11,7 @@ class AllowOnly(AlwaysAllow):
     def __init__(self, *allowed: str) -> None:
         self._allowed = allowed
 
-    def authorize(self, user: User, request: RequestAttributes) -> Decision:
+    async def authorize(self, user: User, request: RequestAttributes) -> Decision:
         del user
         resource = f"{request.resource}/{request.subresource}".rstrip("/")
         return Decision(f"{request.verb} {resource} {request.name}".rstrip() in self._allowed)

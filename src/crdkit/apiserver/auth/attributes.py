@@ -27,6 +27,10 @@ class RequestAttributes:
     """The URL path."""
     is_resource: bool = True
     """Whether the request is for an API resource rather than a path such as ``/healthz``."""
+    field_selector: str = ""
+    """The field selector of a list, a watch or a deletecollection, as in a query. It may be malformed."""
+    label_selector: str = ""
+    """The label selector of such a request."""
 
     @classmethod
     def for_path(cls, verb: str, path: str) -> Self:

@@ -1,4 +1,4 @@
-"""Bearer token authentication: ServiceAccount tokens, and static tokens as in ``--token-auth-file``."""
+"""Authenticates bearer tokens, and reads the static ones of ``--token-auth-file``."""
 
 from __future__ import annotations
 
@@ -6,13 +6,14 @@ import base64
 import csv
 import os
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from hashlib import blake2b
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta.status import unauthorized
-from crdkit.apiserver.auth.service_accounts.tokens import Authenticated, InvalidToken, ServiceAccountTokens
+from crdkit.apiserver.auth.service_accounts.tokens import ServiceAccountTokens
+from crdkit.apiserver.auth.token_reviews import Authenticated, InvalidToken, TokenAuthenticator
 from crdkit.apiserver.auth.user import ANONYMOUS, AUTHENTICATED, User
 
 if TYPE_CHECKING:
@@ -28,11 +29,10 @@ class TokenFileError(ValueError):
 
 
 class Authenticator:
-    """Authenticates bearer tokens: the static ones in ``tokens``, and ServiceAccount tokens.
+    """Authenticates bearer tokens: the static ones in ``tokens``, ServiceAccount tokens, and then ``further`` ones.
 
     ``audiences`` identify this API server, as in ``--api-audiences``. Static tokens are looked up by a hash with a
-    random key, to prevent timing attacks. ``front_proxy`` finds the users of client certificates, if a proxy may
-    have one. ``admin_certificate`` is the client certificate in the server's own kubeconfig, in DER.
+    random key, to prevent timing attacks. ``open_paths`` are those that need no credentials, and None stands for all.
     """
 
     def __init__(
@@ -40,18 +40,21 @@ class Authenticator:
         tokens: Mapping[str, User],
         service_accounts: ServiceAccountTokens | None = None,
         audiences: Sequence[str] = (),
-        front_proxy: RequestHeaderAuthenticator | None = None,
-        admin_certificate: bytes | None = None,
+        further: TokenAuthenticator | None = None,
+        open_paths: Container[str] | None = None,
     ) -> None:
-        self.front_proxy = front_proxy
-        self.admin_certificate = admin_certificate
+        self._further, self.open_paths = further, open_paths
+        self.front_proxy: RequestHeaderAuthenticator | None = None
+        """Finds the users of client certificates, if a proxy may have one."""
+        self.admin_certificate: bytes | None = None
+        """The client certificate in the server's own kubeconfig, in DER."""
         self.certificate_tokens: dict[bytes, str] = {}
         """The token that each of some client certificates, in DER, stands for in a request without one."""
         self.service_accounts, self.audiences = service_accounts, audiences
         self._key = os.urandom(32)
         self._users = {self._digest(token): user.with_group(AUTHENTICATED) for token, user in tokens.items()}
 
-    def authenticate(self, authorization: str, warnings: list[str]) -> User:
+    async def authenticate(self, authorization: str, warnings: list[str]) -> User:
         """Return the user for an Authorization header, or the anonymous user if it has no bearer token.
 
         A warning for the client is appended to ``warnings`` if the header is ignored because of an extra space.
@@ -65,16 +68,16 @@ class Authenticator:
                 "the provided Authorization header contains extra space before the bearer token, and is ignored"
             )
             return ANONYMOUS
-        return self.authenticate_token(token)
+        return await self.authenticate_token(token)
 
-    def authenticate_token(self, token: str) -> User:
+    async def authenticate_token(self, token: str) -> User:
         """Return the user of a bearer token. Raises `StatusError` (401) if the token is invalid."""
         try:
-            return self._users.get(self._digest(token)) or self._review_service_account(token, self.audiences).user
+            return self._users.get(self._digest(token)) or (await self._review_dynamic(token, self.audiences)).user
         except InvalidToken as error:
             raise unauthorized() from error
 
-    def review(self, token: str, audiences: Sequence[str] = ()) -> Authenticated:
+    async def review(self, token: str, audiences: Sequence[str] = ()) -> Authenticated:
         """Return the user of a bearer token, and which of ``audiences`` the token is valid for.
 
         ``audiences`` defaults to the API server's own. Raises `InvalidToken` if the token is invalid or matches
@@ -84,12 +87,22 @@ class Authenticator:
             matching = [audience for audience in self.audiences if not audiences or audience in audiences]
             if matching or not audiences:
                 return Authenticated(user, matching)
-        return self._review_service_account(token, audiences or self.audiences)
+        return await self._review_dynamic(token, audiences or self.audiences)
 
-    def _review_service_account(self, token: str, audiences: Sequence[str]) -> Authenticated:
-        if self.service_accounts is None:
-            raise InvalidToken
-        return self.service_accounts.authenticate(token, audiences, self.audiences)
+    async def _review_dynamic(self, token: str, audiences: Sequence[str]) -> Authenticated:
+        first = InvalidToken()
+        try:
+            if self.service_accounts:
+                return self.service_accounts.authenticate(token, audiences, self.audiences)
+        except InvalidToken as error:
+            first = error
+        try:
+            if self._further:
+                return await self._further.review(token, audiences)
+        except InvalidToken as error:
+            if str(error):
+                raise InvalidToken(", ".join(filter(None, (str(first), str(error))))) from error
+        raise first
 
     def _digest(self, token: str) -> bytes:
         return blake2b(self._key + token.encode("utf-8", "surrogateescape")).digest()

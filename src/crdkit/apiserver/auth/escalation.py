@@ -39,7 +39,7 @@ class EscalationChecker:
         everything.
         """
         escalate = RequestAttributes("escalate", request.group, request.resource, request.namespace, request.name)
-        if MASTERS in user.groups or self._authorizer.authorize(user, escalate).allowed:
+        if MASTERS in user.groups or (await self._authorizer.authorize(user, escalate)).allowed:
             return
         name = role["metadata"].get("name") or ""
         if reason := await self._explain_missing(
@@ -64,7 +64,7 @@ class EscalationChecker:
         if MASTERS in user.groups or kind not in _ROLE_RESOURCES:  # validation rejects other kinds
             return
         request = RequestAttributes("bind", role.get("apiGroup") or "", _ROLE_RESOURCES[kind], namespace, name)
-        if self._authorizer.authorize(user, request).allowed:
+        if (await self._authorizer.authorize(user, request)).allowed:
             return
         try:
             requested = self._resolver.role_rules(kind, name, namespace)

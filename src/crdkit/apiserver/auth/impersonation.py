@@ -5,7 +5,7 @@ See https://kubernetes.io/docs/reference/access-authn-authz/user-impersonation/.
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Any, Final
 from urllib.parse import unquote
 
 from crdkit.apimachinery.gocompat import fmt
@@ -36,7 +36,7 @@ _WILDCARD_THRESHOLD: Final = 4
 """With this many groups or extra values, constrained impersonation also accepts a permission on the name ``*``."""
 
 
-def impersonate(
+async def impersonate(
     user: User,
     headers: Sequence[tuple[str, str]],
     request: RequestAttributes,
@@ -56,13 +56,13 @@ def impersonate(
     denials = []
     for mode in _constrained_modes(user, target) if kube.has(Feature.CONSTRAINED_IMPERSONATION) else ():
         try:
-            _authorize_constrained(authorizer, user, target, request, mode, kube)
+            await _authorize_constrained(authorizer, user, target, request, mode, kube)
         except StatusError as error:
             denials.append(error)
         else:
             return _add_implied_groups(replace(target, groups=("system:nodes",)) if _node_name(target) else target)
     try:
-        _authorize_legacy(authorizer, user, target)
+        await _authorize_legacy(authorizer, user, target, kube)
     except StatusError as error:
         raise (denials[0] if denials else error) from None
     return _add_implied_groups(target)
@@ -106,30 +106,38 @@ def _node_name(user: User) -> str:
     return name if name != user.name and not names.dns1123_subdomain(name) else ""
 
 
-def _identity_checks(target: User, verb: str, api_group: str) -> dict[str, list[RequestAttributes]]:
-    """Return the permissions needed to impersonate a user's name, UID, groups and extras, keyed by RBAC resource."""
+def _permission(verb: str, resource: str, **fields: Any) -> RequestAttributes:
+    return RequestAttributes(verb, resource=resource, **{"group": _AUTHENTICATION, "version": "v1", **fields})
+
+
+def _identity_checks(target: User, verb: str, **api: str) -> dict[str, list[RequestAttributes]]:
+    """Return the permissions needed to impersonate a user's name, UID, groups and extras, keyed by RBAC resource.
+
+    ``api`` has another ``group`` and ``version`` for the name and the groups.
+    """
     account = split_service_account(target.name)
     resource, (namespace, name) = ("serviceaccounts", account) if account else ("users", ("", target.name))
     return {
-        resource: [RequestAttributes(verb, api_group, resource, namespace, name)],
-        "uids": [RequestAttributes(verb, _AUTHENTICATION, "uids", name=target.uid)] if target.uid else [],
-        "groups": [RequestAttributes(verb, api_group, "groups", name=group) for group in target.groups],
+        resource: [_permission(verb, resource, namespace=namespace, name=name, **api)],
+        "uids": [_permission(verb, "uids", name=target.uid)] if target.uid else [],
+        "groups": [_permission(verb, "groups", name=group, **api) for group in target.groups],
         "userextras": [
-            RequestAttributes(verb, _AUTHENTICATION, "userextras", name=value, subresource=key)
+            _permission(verb, "userextras", name=value, subresource=key)
             for key, values in target.extra.items()
             for value in values
         ],
     }
 
 
-def _authorize_legacy(authorizer: Authorizer, user: User, target: User) -> None:
-    checks = _identity_checks(target, "impersonate", "")
+async def _authorize_legacy(authorizer: Authorizer, user: User, target: User, kube: KubeVersion) -> None:
+    version = "v1" if kube.has(Feature.CONSTRAINED_IMPERSONATION) else ""
+    checks = _identity_checks(target, "impersonate", group="", version=version)
     for resource in sorted(checks, key=lambda resource: resource == "uids"):  # the UID is checked last
         for check in dict.fromkeys(checks[resource]):
-            require(authorizer, user, check)
+            await require(authorizer, user, check)
 
 
-def _authorize_constrained(
+async def _authorize_constrained(
     authorizer: Authorizer, user: User, target: User, request: RequestAttributes, mode: str, kube: KubeVersion
 ) -> None:
     """Raise `StatusError` (403) unless constrained impersonation (KEP-5284) lets ``user`` act as ``target``.
@@ -137,20 +145,20 @@ def _authorize_constrained(
     That takes two permissions: ``impersonate-on:<mode>:<verb>`` on the requested resource, and
     ``impersonate:<mode>`` on the target's identity. An example of a ``mode`` is ``serviceaccount``.
     """
-    require(authorizer, user, replace(request, verb=f"impersonate-on:{mode}:{request.verb}"))
+    await require(authorizer, user, replace(request, verb=f"impersonate-on:{mode}:{request.verb}"))
     verb = f"impersonate:{mode}"
     if node := _node_name(target):
         name = "*" if mode == "associated-node" else node
-        require(authorizer, user, RequestAttributes(verb, _AUTHENTICATION, "nodes", name=name))
+        await require(authorizer, user, _permission(verb, "nodes", name=name))
         return
-    for resource, checks in _identity_checks(target, verb, _AUTHENTICATION).items():
-        base = RequestAttributes(verb, _AUTHENTICATION, resource)
+    for resource, checks in _identity_checks(target, verb).items():
+        base = _permission(verb, resource)
         for name, reason in _prohibited_values(target, resource, kube):
             raise forbidden_error(user, replace(base, name=name), Decision(False, f"impersonating {reason}"))
         wildcard = replace(base, name="*", subresource="*" if resource == "userextras" else "")
-        if len(checks) < _WILDCARD_THRESHOLD or not authorizer.authorize(user, wildcard).allowed:
+        if len(checks) < _WILDCARD_THRESHOLD or not (await authorizer.authorize(user, wildcard)).allowed:
             for check in dict.fromkeys(checks):
-                require(authorizer, user, check)
+                await require(authorizer, user, check)
 
 
 def _prohibited_values(target: User, resource: str, kube: KubeVersion) -> Iterator[tuple[str, str]]:

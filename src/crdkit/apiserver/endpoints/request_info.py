@@ -14,6 +14,7 @@ from crdkit.apiserver.registry.request import NO_QUERY, Query
 PATH_VERBS: Final = frozenset({"watch", "proxy"})
 """Verbs that deprecated URLs carry as a path segment."""
 _VERBS: Final = {"GET": "get", "HEAD": "get", "POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete"}
+_SELECTING_VERBS: Final = frozenset({"list", "watch", "deletecollection"})
 _NAMESPACE_SUBRESOURCES: Final = frozenset({"status", "finalize"})
 
 
@@ -55,7 +56,12 @@ def parse(method: str, path: str, query: Query = NO_QUERY, kube: KubeVersion = D
         name = _selected_name(query, kube)
     elif verb == "delete" and not name:
         verb = "deletecollection"
-    return RequestInfo(verb, group, segments[0], namespace, name, subresource, version, path, True, len(segments) > 1)
+    fields = labels = ""
+    if query and verb in _SELECTING_VERBS:
+        fields, labels = query.first("fieldSelector") or "", query.first("labelSelector") or ""
+    return RequestInfo(
+        verb, group, segments[0], namespace, name, subresource, version, path, True, fields, labels, len(segments) > 1
+    )
 
 
 def _selected_name(query: Query, kube: KubeVersion) -> str:

@@ -36,5 +36,6 @@ class ProxyFilter:
             if (kubelet := kubelet_request(self._registry.cache, request)) is None:
                 raise
         if request.info.subresource != "log" and request.kube.has(Feature.UPGRADE_NEEDS_CREATE):
-            require(self._registry.access_control.authorizer, request.user, replace(request.info, verb="create"))
+            authorizer = self._registry.access_control.authorizer
+            await require(authorizer, request.user, replace(request.info, verb="create"))
         return await forward_to_kubelet(self._forwarder, kubelet, request)

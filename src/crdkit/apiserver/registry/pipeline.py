@@ -46,7 +46,7 @@ async def prepare_write(
         await strategy.begin_write(ctx, new, old)
         await ctx.run(strategy.prepare, ctx, new, old)
         await ctx.run(_validate, ctx, strategy, new, old)
-        _reject_if_invalid(strategy, new, strategy.validate_references(ctx, new, old))
+        _reject_if_invalid(strategy, new, await strategy.validate_references(ctx, new, old))
         ctx.request.warnings += await ctx.run(lambda: list(strategy.warnings(new, old)))
         if old is not None and (ctx.applied is None or not ctx.applied.forces_update(new)):
             await ctx.run(ignore_timestamp_changes, new, old)

@@ -100,7 +100,7 @@ class Strategy:
         """Return the errors of an invalid object, including those of its metadata, as the response lists them."""
         return found
 
-    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+    async def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         """Return the validation errors that can only be found by looking at other objects in the cluster.
 
         This is called on the event loop, and only if `validate` found no errors.

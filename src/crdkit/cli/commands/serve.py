@@ -122,7 +122,7 @@ def _details(address: Address, console: Console | None) -> str:
 
 
 def _banner(address: Address, settings: Settings, console: Console | None) -> str:
-    if settings.certificate or not settings.rbac:
+    if settings.certificate or "AlwaysAllow" in settings.options["authorization_mode"]:
         next_steps = f"""  {SYSTEM.export_command("KUBECONFIG", address.kubeconfig)}
   kubectl apply -f your-crd.yaml
   kubectl get crds"""

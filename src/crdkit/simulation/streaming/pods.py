@@ -68,7 +68,7 @@ class PodStreams:
         if info.subresource == "log":
             return await self._log(request, pod)
         if request.kube.has(Feature.UPGRADE_NEEDS_CREATE):
-            require(self._authorizer, request.user, replace(info, verb="create"))
+            await require(self._authorizer, request.user, replace(info, verb="create"))
         upgrade = self._exec(request, pod) if info.subresource == "exec" else self._port_forward(request, pod)
         return HttpResponse(b"", 101, upgrade=partial(self._serve, upgrade))
 

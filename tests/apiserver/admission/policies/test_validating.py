@@ -173,7 +173,7 @@ async def test_cost_limit(api: AdmissionApi) -> None:
 class GuestAuthorizer:
     """An authorizer that allows only get and create."""
 
-    def authorize(self, user: object, action: Any) -> Decision:
+    async def authorize(self, user: object, action: Any) -> Decision:
         return Decision(action.verb in ("get", "create"), "guests may look")
 
     def permissions(self, user: object, namespace: str) -> Any:
@@ -349,7 +349,7 @@ async def test_self_referencing_variable_fails_cleanly(api: AdmissionApi) -> Non
 
 
 def test_service_account_authorizer_is_not_in_the_authenticated_group() -> None:
-    authorizer = BoundAuthorizer(GuestAuthorizer(), ANONYMOUS).as_service_account("a", "b")
+    authorizer = BoundAuthorizer({}, ANONYMOUS).as_service_account("a", "b")
     assert isinstance(authorizer, BoundAuthorizer)
     assert authorizer.user.groups == ("system:serviceaccounts", "system:serviceaccounts:a")
 

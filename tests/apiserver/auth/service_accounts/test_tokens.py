@@ -11,7 +11,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from jwt.utils import base64url_encode
 
 from crdkit.apiserver.auth.service_accounts.key_source import KeySource
-from crdkit.apiserver.auth.service_accounts.tokens import InvalidToken, ServiceAccountTokens
+from crdkit.apiserver.auth.service_accounts.tokens import ServiceAccountTokens
+from crdkit.apiserver.auth.token_reviews import InvalidToken
 from tests.support.apiserver.registry import Api, Json, api, kube, registry
 
 __all__ = ["api", "kube", "registry"]

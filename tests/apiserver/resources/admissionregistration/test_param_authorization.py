@@ -32,7 +32,7 @@ class RecordingAuthorizer:
     allowed: bool = False
     actions: list[tuple[str, ...]] = field(default_factory=list)
 
-    def authorize(self, user: User, action: RequestAttributes) -> Decision:
+    async def authorize(self, user: User, action: RequestAttributes) -> Decision:
         del user
         self.actions.append((action.verb, action.group, action.resource, action.namespace, action.name))
         return ALLOWED if self.allowed else Decision(allowed=False, reason="")
@@ -51,17 +51,17 @@ def cluster(api: Api, authorizer: RecordingAuthorizer) -> Registry:
     return Registry(api.registry.cache, V1_36, access_control=AccessControl(authorizer))
 
 
-def test_param_kind_must_be_readable(cluster: Registry, authorizer: RecordingAuthorizer) -> None:
-    (error,) = authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {})
+async def test_param_kind_must_be_readable(cluster: Registry, authorizer: RecordingAuthorizer) -> None:
+    (error,) = await authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {})
     why = f'user {PRINTED} must have "get" permission on all objects of the referenced paramKind (kind=ConfigMap, apiVersion=v1)'
     assert error.text(V1_36) == f"spec.paramKind: Forbidden: {why}"
     assert authorizer.actions == [("get", "", "configmaps", "*", "*")]
-    authorize_param_kind(
+    await authorize_param_kind(
         cluster, ALICE, {"paramKind": {"apiVersion": "x.org/v1", "kind": "Unknown"}}, {"paramKind": CONFIG_MAP}
     )
     assert authorizer.actions[1:] == [("get", "x.org", "*", "*", "*")]
     authorizer.allowed = True
-    assert authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {}) == []
+    assert await authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {}) == []
 
 
 @pytest.mark.parametrize(
@@ -72,10 +72,10 @@ def test_param_kind_must_be_readable(cluster: Registry, authorizer: RecordingAut
         (ALICE, {"paramKind": CONFIG_MAP}, {"paramKind": CONFIG_MAP}),
     ],
 )
-def test_skips_authorization_when_unnecessary(
+async def test_skips_authorization_when_unnecessary(
     cluster: Registry, authorizer: RecordingAuthorizer, user: User, spec: Any, before: Any
 ) -> None:
-    assert authorize_param_kind(cluster, user, spec, before or {}) == []
+    assert await authorize_param_kind(cluster, user, spec, before or {}) == []
     assert authorizer.actions == []
 
 
@@ -97,9 +97,11 @@ async def policy(api: Api, kind: str, plural: str, param: Any) -> None:
 async def test_param_ref_must_be_readable(api: Api, cluster: Registry, authorizer: RecordingAuthorizer) -> None:
     await policy(api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", CONFIG_MAP)
     named = {"policyName": "p", "paramRef": {"name": "c", "namespace": "n"}}
-    (error,) = authorize_param_ref(cluster, ALICE, named, VALIDATING_POLICY)
+    (error,) = await authorize_param_ref(cluster, ALICE, named, VALIDATING_POLICY)
     assert error.detail == f'user {PRINTED} does not have "get" permission on the object referenced by paramRef'
-    (error,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY)
+    (error,) = await authorize_param_ref(
+        cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY
+    )
     assert error.detail == f'user {PRINTED} does not have "list" permission on the object referenced by paramRef'
     assert authorizer.actions == [("get", "", "configmaps", "n", "c"), ("list", "", "configmaps", "", "")]
 
@@ -111,18 +113,22 @@ async def test_unknown_policy_or_kind_needs_wildcard_permission(
         api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", {"apiVersion": "x.org/v1", "kind": "Unknown"}
     )
     lacks = f'determine minimum required permissions and user {PRINTED} does not have "list" permission for all groups, versions and resources'
-    (error,) = authorize_param_ref(
+    (error,) = await authorize_param_ref(
         cluster, ALICE, {"policyName": "none", "paramRef": {"selector": {}}}, VALIDATING_POLICY
     )
     assert error.detail == f"unable to get policy none to {lacks}"
-    (error,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY)
+    (error,) = await authorize_param_ref(
+        cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY
+    )
     assert error.detail == f"unable to resolve paramKind &{{x.org/v1 Unknown}} to {lacks}"
     assert authorizer.actions == [("list", "*", "*", "", ""), ("list", "x.org", "*", "", "")]
 
 
 async def test_mutating_binding_message_swaps_user_and_verb(api: Api, cluster: Registry) -> None:
     await policy(api, "MutatingAdmissionPolicy", "mutatingadmissionpolicies", CONFIG_MAP)
-    (error,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"name": "c"}}, MUTATING_POLICY)
+    (error,) = await authorize_param_ref(
+        cluster, ALICE, {"policyName": "p", "paramRef": {"name": "c"}}, MUTATING_POLICY
+    )
     assert error.detail == f'user get does not have "{PRINTED}" permission on the object referenced by paramRef'
 
 

@@ -4,7 +4,7 @@ import time
 from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.time import format_seconds
@@ -12,59 +12,52 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.uids import new_uid
 from crdkit.apimachinery.scheme.kinds import SECRET, SERVICE_ACCOUNT, BuiltinKind, find_kind
 from crdkit.apiserver.auth.service_accounts.key_source import KeySource
+from crdkit.apiserver.auth.token_reviews import Authenticated, ExpiredToken, InvalidToken
 from crdkit.apiserver.auth.user import AUTHENTICATED, User, service_account_user
 from crdkit.apiserver.storage.cache import Cache
 
 BINDABLE_KINDS: Final = {kind: find_kind("v1", kind) for kind in ("Secret", "Pod", "Node")}
 LEEWAY_SECONDS: Final = 60
 """How long a token outlives its expiry time, or the deletionTimestamp of an object that it depends on."""
+_EXTENDED_SECONDS: Final = 365 * 24 * 3600
 _PRIVATE_CLAIM: Final = "kubernetes.io"
 _EXTRA_PREFIX: Final = "authentication.kubernetes.io/"
 _LEGACY_ISSUER: Final = "kubernetes/serviceaccount"
 _LEGACY_PREFIX: Final = "kubernetes.io/serviceaccount/"
 
 
-class InvalidToken(Exception):
-    """Raised for a bearer token that is not a valid ServiceAccount token.
-
-    The message gives the reason, such as expiry. It is empty if the server does not recognize the token at all.
-    """
-
-
-class ExpiredToken(InvalidToken):
-    """Raised for an authentic token of the user ``subject`` whose lifetime is over."""
-
-    def __init__(self, subject: str) -> None:
-        super().__init__("service account token has expired")
-        self.subject = subject
-
-
-class Authenticated(NamedTuple):
-    """The result of verifying a ServiceAccount token: its user, and the requested audiences that it is valid for."""
-
-    user: User
-    audiences: Sequence[str]
-
-
 class ServiceAccountTokens:
     """Issues and validates ServiceAccount tokens.
 
-    New tokens have the first of ``issuers`` as their ``iss`` claim. Tokens from any of them are accepted.
+    New tokens have the first of ``issuers`` as their ``iss`` claim. Tokens from any of them are accepted. Without
+    ``looks_up_legacy``, a legacy token stays valid after its Secret or ServiceAccount is gone.
     """
 
     def __init__(
-        self, cache: Cache, keys: KeySource, issuers: Sequence[str], clock: Callable[[], float] = time.time
+        self,
+        cache: Cache,
+        keys: KeySource,
+        issuers: Sequence[str],
+        clock: Callable[[], float] = time.time,
+        *,
+        looks_up_legacy: bool = True,
     ) -> None:
         self.keys, self.issuers = keys, issuers
-        self._cache, self._clock = cache, clock
+        self._cache, self._clock, self._looks_up_legacy = cache, clock, looks_up_legacy
 
     async def issue(
-        self, account: JsonObject, bound: Mapping[str, JsonObject], audiences: Sequence[str], seconds: int
+        self,
+        account: JsonObject,
+        bound: Mapping[str, JsonObject],
+        audiences: Sequence[str],
+        seconds: int,
+        *,
+        extended: bool = False,
     ) -> JsonObject:
         """Issue a ServiceAccount token that expires after ``seconds``, and return it as a TokenRequest's status.
 
         ``account`` is the ServiceAccount's metadata. ``bound`` ties the token to other objects: with ``{"Pod":
-        pod_metadata}``, it is valid only while that Pod exists.
+        pod_metadata}``, it is valid only while that Pod exists. An ``extended`` token is accepted for a year.
         """
         now = int(self._clock())
         start = min(now, int(time.time()))  # Other verifiers have the real time, as has this one after a reset.
@@ -72,13 +65,14 @@ class ServiceAccountTokens:
             kind.lower(): {field: metadata[field] for field in ("name", "uid") if field in metadata}
             for kind, metadata in {SERVICE_ACCOUNT.kind: account, **bound}.items()
         }
+        warning = {"warnafter": now + seconds} if extended else {}
         claims = {
             "aud": list(audiences),
-            "exp": now + seconds,
+            "exp": now + (_EXTENDED_SECONDS if extended else seconds),
             "iat": start,
             "iss": self.issuers[0],
             "jti": new_uid(),
-            _PRIVATE_CLAIM: {"namespace": account["namespace"], **references},
+            _PRIVATE_CLAIM: {"namespace": account["namespace"], **references, **warning},
             "nbf": start,
             "sub": service_account_user(account["namespace"], account["name"]).name,
         }
@@ -128,6 +122,10 @@ class ServiceAccountTokens:
     def _legacy_user(self, token: str, claims: JsonObject) -> User:
         """Return the user of a legacy token. Raises `InvalidToken` unless its Secret and ServiceAccount still exist."""
         namespace, name = claims[f"{_LEGACY_PREFIX}namespace"], claims[f"{_LEGACY_PREFIX}service-account.name"]
+        claimed = claims[f"{_LEGACY_PREFIX}service-account.uid"]
+        user = replace(service_account_user(namespace, name).with_group(AUTHENTICATED), uid=claimed)
+        if not self._looks_up_legacy:
+            return user
         secret = self.find(SECRET, namespace, claims[f"{_LEGACY_PREFIX}secret.name"])
         if secret is None or secret["metadata"].get("deletionTimestamp"):
             raise InvalidToken("Token has been invalidated")
@@ -137,10 +135,9 @@ class ServiceAccountTokens:
             raise InvalidToken(f"serviceaccounts {fmt.quote(name)} not found")
         if account["metadata"].get("deletionTimestamp"):
             raise InvalidToken(f"ServiceAccount {namespace}/{name} has been deleted")
-        uid, claimed = account["metadata"]["uid"], claims[f"{_LEGACY_PREFIX}service-account.uid"]
-        if uid != claimed:
+        if (uid := account["metadata"]["uid"]) != claimed:
             raise InvalidToken(f"ServiceAccount UID ({uid}) does not match claim ({claimed})")
-        return replace(service_account_user(namespace, name).with_group(AUTHENTICATED), uid=uid)
+        return user
 
     def _check_lifetime(self, claims: JsonObject) -> None:
         if self._clock() > claims["exp"] + LEEWAY_SECONDS:

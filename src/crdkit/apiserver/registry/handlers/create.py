@@ -1,6 +1,7 @@
 """Handles POST requests that create an object."""
 
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.status import internal_error
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import forbidden_error
@@ -38,7 +39,7 @@ async def decode_new_object(ctx: WriteContext, endpoint: Endpoint) -> JsonObject
     return obj
 
 
-def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> None:
+async def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> None:
     """Check that a PUT or server-side apply may create the missing object ``obj``, and prepare it for storage.
 
     Raises `StatusError` if the user lacks the ``create`` permission or the resourceVersion is malformed. The
@@ -49,8 +50,10 @@ def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> 
     attributes = RequestAttributes(
         "create", info.group, info.plural, request.namespace, request.name, request.subresource, version=info.version
     )
-    decision = store.cluster.access_control.authorizer.authorize(request.user, attributes)
+    decision = await store.cluster.access_control.authorizer.authorize(request.user, attributes)
     if not decision.allowed:
+        if decision.error:
+            raise internal_error(decision.error)
         note_denial(Denial(attributes.verb, decision.reason))
         raise forbidden_error(request.user, attributes, decision)
     metadata.revision_of(obj["metadata"])  # Any resourceVersion is accepted, provided that it parses.

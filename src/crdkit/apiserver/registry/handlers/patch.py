@@ -37,7 +37,7 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
             await field_management.track_write(ctx, endpoint, view, old)
         metadata.dedupe_owner_references(view["metadata"], request.warnings, after_admission=True)
         if old is None:
-            check_create_on_update(store, ctx, view)
+            await check_create_on_update(store, ctx, view)
         return view
 
     return await store.write(endpoint, request, options, build)

@@ -28,7 +28,7 @@ async def delete_unreadable(store: Store, resource: Resource, request: Request, 
     request.annotations[_AUDIT_ANNOTATION] = ""
     if not resource.main.strategy.allow_unsafe_deletion:
         raise internal_error(f"no unsafe deleter provided, can not honor {IGNORE_READ_ERRORS}")
-    _authorize(store, resource.info, request)
+    await _authorize(store, resource.info, request)
     metadata.check_path_segment(request.name)
     entry = store.cache.get(resource.info.key(request.namespace, request.name))
     while entry is not None and await resource.find_unreadable([entry], refresh=True):
@@ -46,11 +46,11 @@ async def delete_unreadable(store: Store, resource: Resource, request: Request, 
     raise _rejection(resource.info, request, exists=entry is not None)
 
 
-def _authorize(store: Store, info: ResourceInfo, request: Request) -> None:
+async def _authorize(store: Store, info: ResourceInfo, request: Request) -> None:
     attributes = RequestAttributes(
         _VERB, info.group, info.plural, request.namespace, request.name, version=info.version
     )
-    decision = store.cluster.access_control.authorizer.authorize(request.user, attributes)
+    decision = await store.cluster.access_control.authorizer.authorize(request.user, attributes)
     if not decision.allowed:
         note_denial(Denial(_VERB, decision.reason))
         raise forbidden(info.group_resource, request.name, f'not permitted to do "{_VERB}", reason: {decision.reason}')

@@ -31,7 +31,7 @@ async def update(store: Store, endpoint: Endpoint, request: Request) -> Response
         if is_not_found:
             raise not_found(ctx.info.group_resource, request.name)
         if old is None:
-            check_create_on_update(store, ctx, view)
+            await check_create_on_update(store, ctx, view)
         await field_management.track_write(ctx, endpoint, view, old)
         return view
 

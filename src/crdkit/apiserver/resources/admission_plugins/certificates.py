@@ -21,7 +21,7 @@ class CertificateApproval(AdmissionPlugin):
 
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "approve")
+        await _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "approve")
 
 
 class CertificateSigning(AdmissionPlugin):
@@ -30,7 +30,7 @@ class CertificateSigning(AdmissionPlugin):
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if old is not None and new["status"] != old["status"]:
-            _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "sign")
+            await _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "sign")
 
 
 class ClusterTrustBundleAttest(AdmissionPlugin):
@@ -39,7 +39,7 @@ class ClusterTrustBundleAttest(AdmissionPlugin):
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if "signerName" in new["spec"] and not (old and is_garbage_collection(new, old)):
-            _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "attest")
+            await _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "attest")
 
 
 class CertificateSubjectRestriction(AdmissionPlugin):
@@ -54,10 +54,10 @@ class CertificateSubjectRestriction(AdmissionPlugin):
             raise forbidden(ctx.info.group_resource, new["metadata"]["name"], detail)
 
 
-def _require_signer_permission(authorizer: Authorizer, ctx: WriteContext, obj: JsonObject, verb: str) -> None:
+async def _require_signer_permission(authorizer: Authorizer, ctx: WriteContext, obj: JsonObject, verb: str) -> None:
     """Raise `StatusError` (403) unless the user has the permission ``verb`` on an object's signerName."""
     signer = obj["spec"]["signerName"]
-    if has_signer_permission(authorizer, ctx.request.user, verb, signer):
+    if await has_signer_permission(authorizer, ctx.request.user, verb, signer):
         return
     action = "attest for" if verb == "attest" else f"{verb} requests with"
     detail = f"user not permitted to {action} signerName {fmt.quote(signer)}"

@@ -30,19 +30,20 @@ class OwnerReferencesPermissionEnforcement(AdmissionPlugin):
         if owners == previous or (info.group, info.plural, request.subresource) == ("", "pods", "status"):
             return
 
-        def require(permission: RequestAttributes, detail: str) -> None:
-            if not (decision := authorize(request.user, permission)).allowed:
-                raise rejection(ctx, new, f"{detail}: {decision.reason}, <nil>")
+        async def require(permission: RequestAttributes, detail: str) -> None:
+            if not (decision := await authorize(request.user, permission)).allowed:
+                raise rejection(ctx, new, f"{detail}: {decision.reason}, {decision.error or '<nil>'}")
 
         if old is not None:
             target = (info.group, info.plural, request.namespace, request.name, request.subresource, info.version)
-            require(RequestAttributes("delete", *target), "cannot set an ownerRef on a resource you can't delete")
+            detail = "cannot set an ownerRef on a resource you can't delete"
+            await require(RequestAttributes("delete", *target), detail)
         blocked = {owner["uid"] for owner in previous if owner.get("blockOwnerDeletion")}
         added = [owner for owner in owners if owner.get("blockOwnerDeletion") and owner["uid"] not in blocked]
-        if not added or authorize(request.user, _FINALIZE_ANYTHING).allowed:
+        if not added or (await authorize(request.user, _FINALIZE_ANYTHING)).allowed:
             return
         async for owner in time_sliced(added):
-            require(
+            await require(
                 self._finalizers_of(ctx, new, owner),
                 "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on",
             )

@@ -14,10 +14,12 @@ from crdkit.apiserver.auth.user import MASTERS, User
 from crdkit.apiserver.registry.context import Cluster
 
 
-def authorize_param_kind(cluster: Cluster, user: User, spec: JsonObject, old_spec: JsonObject) -> list[FieldError]:
+async def authorize_param_kind(
+    cluster: Cluster, user: User, spec: JsonObject, old_spec: JsonObject
+) -> list[FieldError]:
     """Return an error unless the user can read all objects of a policy's new or changed paramKind."""
     param_kind = spec.get("paramKind")
-    if param_kind is None or param_kind == old_spec.get("paramKind") or _can_read(cluster, user, param_kind, "*", "*"):
+    if param_kind in (None, old_spec.get("paramKind")) or await _can_read(cluster, user, param_kind, "*", "*"):
         return []
     message = (
         f'user {_format_user(user)} must have "get" permission on all objects of the referenced paramKind '
@@ -26,14 +28,16 @@ def authorize_param_kind(cluster: Cluster, user: User, spec: JsonObject, old_spe
     return [errors.forbidden(SPEC / "paramKind", message)]
 
 
-def authorize_param_ref(cluster: Cluster, user: User, spec: JsonObject, policy_kind: BuiltinKind) -> list[FieldError]:
+async def authorize_param_ref(
+    cluster: Cluster, user: User, spec: JsonObject, policy_kind: BuiltinKind
+) -> list[FieldError]:
     """Return an error unless the user can read the objects that a binding's paramRef selects."""
     ref = spec.get("paramRef")
     if ref is None:
         return []
     policy = cluster.cache.get(policy_kind.prefix + spec["policyName"])
     param_kind = json.decode(policy.value)["spec"].get("paramKind") if policy else None
-    if _can_read(cluster, user, param_kind, ref.get("namespace", ""), ref.get("name", "")):
+    if await _can_read(cluster, user, param_kind, ref.get("namespace", ""), ref.get("name", "")):
         return []
     subject, verb, failed_step = _format_user(user), "get" if ref.get("name") else "list", ""
     if policy_kind is MUTATING_POLICY:
@@ -52,7 +56,7 @@ def authorize_param_ref(cluster: Cluster, user: User, spec: JsonObject, policy_k
     return [errors.forbidden(SPEC / "paramRef", message)]
 
 
-def _can_read(cluster: Cluster, user: User, param_kind: JsonObject | None, namespace: str, name: str) -> bool:
+async def _can_read(cluster: Cluster, user: User, param_kind: JsonObject | None, namespace: str, name: str) -> bool:
     """Return whether a user may get an admission policy's parameter object, or list them if ``name`` is empty.
 
     If ``param_kind`` is None or not served, the user needs that permission on all resources (``*``).
@@ -62,7 +66,7 @@ def _can_read(cluster: Cluster, user: User, param_kind: JsonObject | None, names
         info = cluster.resolve_kind(param_kind["apiVersion"], param_kind["kind"])
         group, resource = param_kind["apiVersion"].rpartition("/")[0], info.plural if info else "*"
     attributes = RequestAttributes("get" if name else "list", group, resource, namespace, name)
-    return MASTERS in user.groups or cluster.access_control.authorizer.authorize(user, attributes).allowed
+    return MASTERS in user.groups or (await cluster.access_control.authorizer.authorize(user, attributes)).allowed
 
 
 def _format_user(user: User) -> str:

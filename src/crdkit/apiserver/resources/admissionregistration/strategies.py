@@ -123,9 +123,9 @@ class _PolicyStrategy(_ConfigurationStrategy):
         return policies.validate_policy(new, old, self.kube)
 
     @override
-    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+    async def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         old_spec = old["spec"] if old else {}
-        return authorize_param_kind(ctx.cluster, ctx.request.user, new["spec"], old_spec) if ctx.cluster else []
+        return await authorize_param_kind(ctx.cluster, ctx.request.user, new["spec"], old_spec) if ctx.cluster else []
 
 
 class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
@@ -162,8 +162,12 @@ class _BindingStrategy(_ConfigurationStrategy):
         bindings.default_binding(obj)
 
     @override
-    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
-        return authorize_param_ref(ctx.cluster, ctx.request.user, new["spec"], self.policy_kind) if ctx.cluster else []
+    async def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        return (
+            await authorize_param_ref(ctx.cluster, ctx.request.user, new["spec"], self.policy_kind)
+            if ctx.cluster
+            else []
+        )
 
 
 class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):

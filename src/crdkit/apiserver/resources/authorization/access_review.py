@@ -15,6 +15,7 @@ from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.auth.attributes import RequestAttributes
+from crdkit.apiserver.auth.selectors import field_selector_text, label_selector_text
 from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.resources.builtin.declarative import declared_union
 from crdkit.apiserver.resources.builtin.fields import internal_struct, items
@@ -31,8 +32,8 @@ class SelfSubjectAccessReviewStrategy(ReviewStrategy):
         yield from _validate_empty_metadata(obj["metadata"])
 
     @override
-    def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
-        return _with_decision(obj, user, access, self.kube)
+    async def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
+        return await _with_decision(obj, user, access, self.kube)
 
 
 class SubjectAccessReviewStrategy(ReviewStrategy):
@@ -46,11 +47,11 @@ class SubjectAccessReviewStrategy(ReviewStrategy):
         yield from _validate_empty_metadata(obj["metadata"])
 
     @override
-    def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
+    async def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
         spec = obj["spec"]
         extra = {name: tuple(values or ()) for name, values in spec.get("extra", {}).items()}
         subject = User(spec.get("user", ""), tuple(spec.get("groups", ())), spec.get("uid", ""), extra)
-        return _with_decision(obj, subject, access, self.kube)
+        return await _with_decision(obj, subject, access, self.kube)
 
 
 class LocalSubjectAccessReviewStrategy(SubjectAccessReviewStrategy):
@@ -67,21 +68,26 @@ class LocalSubjectAccessReviewStrategy(SubjectAccessReviewStrategy):
             yield _invalid_non_resource_attributes(spec, "disallowed on this kind of request")
 
 
-def _with_decision(review: JsonObject, user: User, access: AccessControl, kube: KubeVersion) -> JsonObject:
-    decision = access.authorizer.authorize(user, _request_attributes(review["spec"]))
+async def _with_decision(review: JsonObject, user: User, access: AccessControl, kube: KubeVersion) -> JsonObject:
+    decision = await access.authorizer.authorize(user, _request_attributes(review["spec"]))
     if not is_enabled("ConditionalAuthorization", kube):
         review["spec"].pop("authorizationOptions", None)
-    review["status"] = {"allowed": decision.allowed}
-    if decision.reason:
-        review["status"]["reason"] = decision.reason
+    details = {"denied": decision.denied, "reason": decision.reason, "evaluationError": decision.error}
+    review["status"] = {"allowed": decision.allowed, **{name: value for name, value in details.items() if value}}
     return review
 
 
 def _request_attributes(spec: JsonObject) -> RequestAttributes:
     if (attributes := spec.get("nonResourceAttributes")) is not None:
         return RequestAttributes.for_path(attributes.get("verb", ""), attributes.get("path", ""))
-    fields = ("verb", "group", "resource", "namespace", "name", "subresource", "version")
-    return RequestAttributes(*(spec["resourceAttributes"].get(field, "") for field in fields))
+    attributes = spec["resourceAttributes"]
+    fields = ("verb", "group", "resource", "namespace", "name", "subresource")
+    return RequestAttributes(
+        **{field: attributes.get(field, "") for field in fields},
+        version=attributes.get("version") or "*",
+        field_selector=field_selector_text(attributes.get("fieldSelector", {})),
+        label_selector=label_selector_text(attributes.get("labelSelector", {})),
+    )
 
 
 def _validate_one_request(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:

@@ -13,7 +13,7 @@ class SelfSubjectRulesReviewStrategy(ReviewStrategy):
     """Lists the requesting user's permissions in a namespace."""
 
     @override
-    def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
+    async def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
         namespace = obj["spec"].get("namespace")
         if not namespace:
             raise bad_request("no namespace on request")
@@ -34,6 +34,7 @@ class SelfSubjectRulesReviewStrategy(ReviewStrategy):
                 for rule in permissions.rules
                 if rule.urls
             ],
+            "incomplete": permissions.incomplete,
             "evaluationError": permissions.evaluation_error,
         }
         return {"status": status}

@@ -350,7 +350,7 @@ class ReviewStrategy(BuiltinStrategy, ABC):
     """The base for kinds such as TokenReview, which are evaluated instead of stored."""
 
     @abstractmethod
-    def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
+    async def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
         """Evaluate a review, such as a TokenReview, that ``user`` has sent, and return it with its status filled in.
 
         ``obj`` has passed validation. Raises `StatusError` to reject the request.
@@ -362,7 +362,7 @@ class ReviewStrategy(BuiltinStrategy, ABC):
 
     async def _create(self, store: Store, resource: Resource, ctx: WriteContext, obj: JsonObject) -> JsonObject:
         await ctx.run(self._check, obj)
-        result = self.review(obj, ctx.request.user, store.cluster.access_control)
+        result = await self.review(obj, ctx.request.user, store.cluster.access_control)
         result |= {"kind": self.info.kind, "apiVersion": self.info.api_version}
         response: JsonObject = (await ctx.run(decode, self.kind.type_name, result, kube=self.kube)).value
         return response

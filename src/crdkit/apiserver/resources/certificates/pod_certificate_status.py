@@ -7,6 +7,7 @@ from typing import Final, override
 
 from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
+from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from crdkit.apimachinery.gocompat import fmt, pem
 from crdkit.apimachinery.gocompat.certificate import parse_certificate
@@ -61,13 +62,13 @@ class SigningStrategy(StatusStrategy):
             yield errors.invalid(STATUS, OMITTED, detail)
 
     @override
-    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+    async def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         assert old is not None
         if ctx.cluster is None or new["status"] == old["status"]:
             return []
         user = ctx.request.user
         signer = old["spec"]["signerName"]
-        if has_signer_permission(ctx.cluster.access_control.authorizer, user, "sign", signer):
+        if await has_signer_permission(ctx.cluster.access_control.authorizer, user, "sign", signer):
             return []
         detail = f'User {fmt.quote(user.name)} is not permitted to "sign" for signer {fmt.quote(signer)}'
         return [errors.forbidden(SPEC / "signerName", detail)]
@@ -99,8 +100,7 @@ def _validate_issued(status: JsonObject, spec: JsonObject, scope: Scope) -> list
         leaf = _parse_chain(chain)[0]
         start = leaf.not_valid_before_utc
         end = leaf.not_valid_after_utc
-        if stub := spec.get("stubPKCS10Request"):
-            _require_same_key(leaf, x509.load_der_x509_csr(base64.b64decode(stub)))
+        _require_same_key(leaf, spec)
     except (ValueError, UnsupportedAlgorithm) as error:
         return [errors.invalid(_CHAIN, chain, str(error))]
     missing = list(_HAS_TIMES(status, STATUS, scope))
@@ -125,8 +125,14 @@ def _parse_chain(chain: str) -> list[x509.Certificate]:
     return certificates
 
 
-def _require_same_key(leaf: x509.Certificate, request: x509.CertificateSigningRequest) -> None:
-    if leaf.public_key() != request.public_key():
+def _require_same_key(leaf: x509.Certificate, spec: JsonObject) -> None:
+    if stub := spec.get("stubPKCS10Request"):
+        is_same = leaf.public_key() == x509.load_der_x509_csr(base64.b64decode(stub)).public_key()
+    elif key := spec.get("pkixPublicKey"):
+        is_same = leaf.public_key() == load_der_public_key(base64.b64decode(key))
+    else:  # v1 does not show the key of a request that was made through v1beta1.
+        return
+    if not is_same:
         raise ValueError("leaf certificate was not issued to the requested public key")
 
 

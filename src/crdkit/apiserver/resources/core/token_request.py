@@ -20,6 +20,8 @@ from crdkit.apiserver.resources.builtin.rules import Scope
 
 _TOKEN_REQUEST: Final = GroupResource("authentication.k8s.io", "TokenRequest")
 _DEFAULT_SECONDS: Final = 3600
+_MOUNTED_SECONDS: Final = 3607
+"""The lifetime by which kube-apiserver recognizes the token that admission mounts in every pod."""
 
 
 async def create_token(store: Store, _resource: Resource, ctx: WriteContext, obj: JsonObject) -> JsonObject:
@@ -38,7 +40,18 @@ async def create_token(store: Store, _resource: Resource, ctx: WriteContext, obj
     spec["audiences"] = spec.get("audiences") or list(authenticator.audiences)
     spec["expirationSeconds"] = _lifetime(spec.get("expirationSeconds"), store.kube)
     bound = {} if spec.get("boundObjectRef") is None else _bound_objects(tokens, spec["boundObjectRef"], account)
-    obj["status"] = await tokens.issue(account, bound, spec["audiences"], spec["expirationSeconds"])
+    options = store.cluster.options
+    if 0 < (limit := int(options["service_account_max_token_expiration"] or 0)) < spec["expirationSeconds"]:
+        shortened = f"requested expiration of {spec['expirationSeconds']} seconds shortened to {limit} seconds"
+        ctx.request.warnings.append(shortened)
+        spec["expirationSeconds"] = limit
+    is_mounted = "Pod" in bound and spec["expirationSeconds"] == _MOUNTED_SECONDS
+    extended = (
+        is_mounted
+        and options["service_account_extend_token_expiration"]
+        and set(spec["audiences"]) <= set(authenticator.audiences)
+    )
+    obj["status"] = await tokens.issue(account, bound, spec["audiences"], spec["expirationSeconds"], extended=extended)
     return await ctx.run(normalize, "authentication.v1.TokenRequest", obj, kube=store.kube)
 
 

@@ -4,7 +4,6 @@ A scheduler needs ``resourceclaims/binding`` to allocate or reserve a claim. A d
 with its own name, to report on its devices.
 """
 
-from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
@@ -20,18 +19,19 @@ from crdkit.apiserver.resources.resource.claims import device_id
 _NODE_NAME: Final = "authentication.kubernetes.io/node-name"
 
 
-def missing_permissions(
+async def missing_permissions(
     authorizer: Authorizer, request: Request, new: JsonObject, old: JsonObject
-) -> Iterator[FieldError]:
-    """Yield an error for each change from the status ``old`` to ``new`` that the requesting user may not make."""
+) -> list[FieldError]:
+    """Return an error for each change from the status ``old`` to ``new`` that the requesting user may not make."""
+    found = []
     if any(new.get(name) != old.get(name) for name in ("allocation", "reservedFor")):
         binding = RequestAttributes(request.verb, request.group, request.resource, subresource="binding")
-        if denial := _denial(authorizer, request.user, [binding]):
+        if denial := await _denial(authorizer, request.user, [binding]):
             needed = f'resource="resourceclaims/binding", verb="{request.verb}" permission'
             detail = f"changing status.allocation or status.reservedFor requires {needed}: {denial}"
-            yield errors.forbidden(STATUS / "allocation", detail)
+            found.append(errors.forbidden(STATUS / "allocation", detail))
     if "allocation" not in new:
-        return
+        return found
     verbs = [f"arbitrary-node:{request.verb}"]
     if _runs_on_allocated_node(request.user, new["allocation"]):
         verbs.insert(0, f"associated-node:{request.verb}")
@@ -40,14 +40,15 @@ def missing_permissions(
             RequestAttributes(verb, request.group, request.resource, request.namespace, driver, "driver")
             for verb in verbs
         ]
-        if denial := _denial(authorizer, request.user, choices):
+        if denial := await _denial(authorizer, request.user, choices):
             needed = f'resource="resourceclaims/driver", verb="[{" ".join(verbs)}]" permission'
-            yield errors.forbidden(STATUS / "devices", f"changing status.devices requires {needed}: {denial}")
+            found.append(errors.forbidden(STATUS / "devices", f"changing status.devices requires {needed}: {denial}"))
+    return found
 
 
-def _denial(authorizer: Authorizer, user: User, choices: list[RequestAttributes]) -> str | None:
+async def _denial(authorizer: Authorizer, user: User, choices: list[RequestAttributes]) -> str | None:
     """Return why the first of the requests is denied, or None if any of them is allowed."""
-    decisions = [authorizer.authorize(user, attributes) for attributes in choices]
+    decisions = [await authorizer.authorize(user, attributes) for attributes in choices]
     if any(decision.allowed for decision in decisions):
         return None
     return str(forbidden_error(user, choices[0], decisions[0]))

@@ -170,7 +170,7 @@ class ResourceClaimTemplateStrategy(_ResourceStrategy):
             _default_tolerations(result)
 
     @override
-    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+    async def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         spec = self.to_storage(new)["spec"]
         requests = items(spec.get("spec", spec)["devices"], "requests", SPEC / "devices")
         paths = [path for request, path in requests if request.get("exactly", {}).get("adminAccess")]
@@ -220,7 +220,7 @@ class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
 
 class _ClaimStatusStrategy(StatusStrategy):
     @override
-    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+    async def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         devices = new["status"].get("allocation", {}).get("devices", {})
         results = items(devices, "results", STATUS / "allocation" / "devices")
         paths = [path for result, path in results if result.get("adminAccess")]
@@ -228,7 +228,7 @@ class _ClaimStatusStrategy(StatusStrategy):
         found = [] if "allocation" in old["status"] else _authorize_admin_access(ctx, new, paths)
         if ctx.cluster and self.kube.has(Feature.CLAIM_STATUS_PERMISSIONS):
             authorizer = ctx.cluster.access_control.authorizer
-            found += missing_permissions(authorizer, ctx.request, new["status"], old["status"])
+            found += await missing_permissions(authorizer, ctx.request, new["status"], old["status"])
         return found
 
 

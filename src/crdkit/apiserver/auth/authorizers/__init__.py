@@ -1,0 +1,1 @@
+"""The optional authorizers, and the configuration of their chain."""

@@ -1,0 +1,1 @@
+"""Authenticates the JSON Web Tokens of OpenID issuers."""

@@ -1,0 +1,1 @@
+"""The optional ways to authenticate a bearer token."""
