@@ -155,7 +155,7 @@ def test_locked_data_directory_is_reported(tmp_path: Path, first: list[str], sec
         ),
         (["--tls-cert-file", "{tmp}/broken.csv"], "--tls-cert-file needs --tls-private-key-file"),
         (["--http", "--client-ca-file", "{tmp}/broken.csv"], "--http cannot be used with"),
-        (["--runtime-config", "x"], "group version x has not been registered"),
+        (["--runtime-config", "x/v1"], "group version x/v1 has not been registered"),
         (["--feature-gates", "X=true"], "unrecognized feature gate: X"),
     ],
 )
