@@ -22,7 +22,7 @@ MEASURE = python -m $(if $(COVERAGE),slipcover --source src/crdkit --json --out 
 # The make of macOS lacks this option.
 WHOLE_OUTPUT := $(if $(filter output-sync,$(.FEATURES)),--output-sync)
 EXTRAS := etcd,upgrade
-KUBE   ?= 1.38.0-rc.0
+KUBE   ?= 1.38.0
 SHARED ?= ../shared
 TOOLS  ?= $(CURDIR)/.tools
 export PATH := $(TOOLS)/bin:$(PATH)
