@@ -126,6 +126,7 @@ def test_minimal_role(server: Server, http: httpx2.Client) -> None:
     assert cluster_role["rules"] == [
         {"apiGroups": [""], "resources": ["namespaces"], "verbs": ["get"]},
         {"apiGroups": [""], "resources": ["pods", "secrets"], "verbs": ["list"]},
+        {"apiGroups": [""], "resources": ["users"], "verbs": ["impersonate"]},
     ]
     assert role["rules"] == [
         {"apiGroups": ["example.com"], "resources": ["kites"], "verbs": ["create", "patch"]},

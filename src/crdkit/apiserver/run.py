@@ -45,6 +45,7 @@ from crdkit.apiserver.settings import SHUTDOWN_GRACE_SECONDS, Settings
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Entry, SharedDriver
 from crdkit.apiserver.stores import ElectedControllers, open_store
+from crdkit.apiserver.trace.decisions import note_needs
 from crdkit.apiserver.trace.trace import Trace
 from crdkit.apiserver.webhooks.caller import Caller
 from crdkit.apiserver.webhooks.client import HttpCaller
@@ -243,6 +244,8 @@ class Server:
         settings = self._settings
         trace.follow(self._cache, [self._address.token, *self._tokens])
         self._observers.append(RequestTracer(trace))
+        if self.hooks and (escalation := self.registry.access_control.escalation):
+            self._observers.append(self.hooks.follow(escalation.resolver))
         if path := settings.options["trace_file"]:
             from crdkit.apiserver.observability.trace_file import TraceFile
 
@@ -351,7 +354,7 @@ class Server:
     def _create_access_control(self, caller: HttpCaller) -> AccessControl:
         settings = self._settings
         self._access_setup = AccessSetup(settings.options, settings.kube, self._cache, caller, self._backend)
-        access = self._access_setup.create({self._address.token: ADMIN, **self._tokens})
+        access = self._access_setup.create({self._address.token: ADMIN, **self._tokens}, note_needs)
         if settings.request_header.client_ca_file is not None:
             from crdkit.apiserver.auth.request_header import RequestHeaderAuthenticator
 

@@ -10,6 +10,7 @@ import importlib
 from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
+    from crdkit.apiserver.test_hooks.role_check import Permission, RoleCheck
     from crdkit.isolation.guard import WrongCluster
     from crdkit.options.declarations import ServerOptions
     from crdkit.testing.backend import Response
@@ -41,10 +42,12 @@ __all__ = [
     "ManifestError",
     "Match",
     "NotReady",
+    "Permission",
     "PodMatch",
     "RecordedRequest",
     "Rejected",
     "Response",
+    "RoleCheck",
     "Server",
     "ServerOptions",
     "Simulation",
@@ -68,10 +71,12 @@ _MODULES: Final = {
     "ManifestError": "crdkit.testing.errors",
     "Match": "crdkit.testing.client",
     "NotReady": "crdkit.testing.errors",
+    "Permission": "crdkit.apiserver.test_hooks.role_check",
     "PodMatch": "crdkit.testing.simulation",
     "RecordedRequest": "crdkit.testing.recording",
     "Rejected": "crdkit.testing.errors",
     "Response": "crdkit.testing.backend",
+    "RoleCheck": "crdkit.apiserver.test_hooks.role_check",
     "Server": "crdkit.testing.server",
     "ServerOptions": "crdkit.options.declarations",
     "Simulation": "crdkit.testing.simulation",

@@ -4,11 +4,14 @@ import glob
 import time
 from collections import Counter
 from collections.abc import Sequence
+from functools import partial
 from typing import Any, Final, Unpack
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.observability.request_tracer import decode_body
 from crdkit.apiserver.test_hooks.matching import target_of
+from crdkit.apiserver.test_hooks.needs import Needs
+from crdkit.apiserver.test_hooks.role_check import RoleCheck, check_role
 from crdkit.apiserver.test_hooks.roles import minimal_roles
 from crdkit.apiserver.trace.entries import Category, RequestEntry, Subject, Wait
 from crdkit.testing import loops, waiting
@@ -183,17 +186,38 @@ class RecordingClient(Client):
         lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
         raise WaitTimeout("\n  ".join([problem, *lines]))
 
-    def minimal_role(self, *, user: str | None = None, name: str = "operator", cluster_wide: bool = False) -> str:
-        """Return YAML for the smallest ClusterRole and Roles that would allow the requests that clients have sent.
+    def minimal_role(
+        self,
+        *,
+        user: str | None = None,
+        name: str = "operator",
+        cluster_wide: bool = False,
+        whole_session: bool = False,
+    ) -> str:
+        """Return YAML for the smallest roles that allow the clients' requests on every supported release.
 
-        Requests that were denied with 403 count too. Pass ``user`` to consider only that user's requests. ``name``
-        becomes the roles' ``metadata.name``. With ``cluster_wide``, the ClusterRole covers all namespaces.
-        Raises `LookupError` if no request was recorded.
+        Requests that were denied count too. Pass ``user`` to consider only that user's requests. ``name`` becomes the
+        roles' ``metadata.name``. With ``cluster_wide``, there is only a ClusterRole. ``whole_session`` is as in
+        `check_role`. Raises `LookupError` if no request was recorded.
         """
-        requests = self._recorded({} if user is None else {"user": user})
-        if not requests:
+        uses = [use for use in self._needs(whole_session).uses if user in (None, use.user)]
+        if not uses:
             raise LookupError(f"no requests were recorded for {user or 'any user'}")
-        return minimal_roles(requests, name, cluster_wide=cluster_wide)
+        return minimal_roles(uses, name, cluster_wide=cluster_wide)
+
+    def check_role(self, user: str, *, whole_session: bool = False) -> RoleCheck:
+        """Compare the permissions that a user's requests have needed with the RBAC rules that it had at the time.
+
+        ``user`` is a name such as ``system:serviceaccount:default:operator``. The requests since the last `reset` or
+        `clear_requests` count, or with ``whole_session`` all since the server started. Raises `LookupError` if there
+        are none.
+        """
+        return check_role(self._needs(whole_session), user)
+
+    def _needs(self, whole_session: bool) -> Needs:
+        hooks = self._backend.server.hooks
+        assert hooks is not None
+        return self._backend.call(partial(hooks.ledger.needs, whole_session=whole_session))
 
     def summary(self) -> str:
         """Return the facts that may explain a failed test, about all that has happened since the last reset.

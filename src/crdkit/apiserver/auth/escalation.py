@@ -1,6 +1,6 @@
 """Privilege escalation prevention: users can grant only the RBAC permissions that they hold themselves."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final
 
 from crdkit.apimachinery.gocompat.fmt import quote
@@ -11,7 +11,7 @@ from crdkit.apiserver.auth import rules
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.auth.rule_resolver import RoleNotFound, RuleResolver
-from crdkit.apiserver.auth.rules import EVERYTHING, PolicyRule
+from crdkit.apiserver.auth.rules import EVERYTHING, Need, PolicyRule
 from crdkit.apiserver.auth.user import MASTERS, User
 
 _ROLE_RESOURCES: Final = {"Role": "roles", "ClusterRole": "clusterroles"}
@@ -20,10 +20,18 @@ _MAX_REPORT_LENGTH: Final = 128 * 1024
 
 
 class EscalationChecker:
-    """Prevents users from granting RBAC permissions that they lack themselves when they write roles and bindings."""
+    """Prevents users from granting RBAC permissions that they lack themselves when they write roles and bindings.
 
-    def __init__(self, resolver: RuleResolver, authorizer: Authorizer) -> None:
-        self._resolver, self._authorizer = resolver, authorizer
+    ``on_needs`` gets the permissions by which a write is allowed, or would be.
+    """
+
+    def __init__(
+        self,
+        resolver: RuleResolver,
+        authorizer: Authorizer,
+        on_needs: Callable[[Iterable[Need]], object] = lambda _: None,
+    ) -> None:
+        self.resolver, self._authorizer, self._on_needs = resolver, authorizer, on_needs
 
     async def check_role(
         self,
@@ -39,14 +47,12 @@ class EscalationChecker:
         everything.
         """
         escalate = RequestAttributes("escalate", request.group, request.resource, request.namespace, request.name)
-        if MASTERS in user.groups or (await self._authorizer.authorize(user, escalate)).allowed:
+        aggregates = role.get("aggregationRule") or (old or {}).get("aggregationRule")
+        if await self._is_exempt(user, escalate, None if aggregates else _parsed_rules(role)):
             return
         name = role["metadata"].get("name") or ""
-        if reason := await self._explain_missing(
-            user, request.namespace, map(PolicyRule.parse, role.get("rules") or ())
-        ):
+        if reason := await self._explain_missing(user, request.namespace, _parsed_rules(role)):
             raise forbidden(group_resource, name, reason)
-        aggregates = role.get("aggregationRule") or (old or {}).get("aggregationRule")
         if aggregates and (reason := await self._explain_missing(user, request.namespace, EVERYTHING)):
             raise forbidden(
                 group_resource, name, f"must have cluster-admin privileges to use the aggregationRule: {reason}"
@@ -61,21 +67,34 @@ class EscalationChecker:
         """
         role = binding.get("roleRef") or {}
         kind, name = role.get("kind") or "", role.get("name") or ""
-        if MASTERS in user.groups or kind not in _ROLE_RESOURCES:  # validation rejects other kinds
+        if kind not in _ROLE_RESOURCES:  # validation rejects other kinds
             return
         request = RequestAttributes("bind", role.get("apiGroup") or "", _ROLE_RESOURCES[kind], namespace, name)
-        if (await self._authorizer.authorize(user, request)).allowed:
-            return
         try:
-            requested = self._resolver.role_rules(kind, name, namespace)
-        except RoleNotFound as error:
-            raise not_found(group_resource, name) from error
+            requested = self.resolver.role_rules(kind, name, namespace)
+        except RoleNotFound:
+            requested = None
+        if await self._is_exempt(user, request, requested):
+            return
+        if requested is None:
+            raise not_found(group_resource, name)
         if reason := await self._explain_missing(user, namespace, requested):
             raise forbidden(group_resource, binding["metadata"].get("name") or "", reason)
 
+    async def _is_exempt(self, user: User, exemption: RequestAttributes, granted: Iterable[PolicyRule] | None) -> bool:
+        """Return whether a user may grant anything. ``granted`` is None if holding some rules would not be enough."""
+        is_master = MASTERS in user.groups
+        has_exemption = not is_master and (await self._authorizer.authorize(user, exemption)).allowed
+        if has_exemption or granted is None:
+            self._on_needs([Need.of(exemption, "to grant permissions")])
+        else:  # That is the smaller privilege, and so also what a test's administrator is said to need.
+            permissions = (permission for rule in granted for permission in rules.expand(rule))
+            self._on_needs(Need(permission, exemption.namespace, "to grant it") for permission in permissions)
+        return is_master or has_exemption
+
     async def _explain_missing(self, user: User, namespace: str, requested: Iterable[PolicyRule]) -> str:
         """Return a message listing the requested permissions that a user lacks, or "" if there are none."""
-        grants, error = self._resolver.grants(user, namespace)
+        grants, error = self.resolver.grants(user, namespace)
         missing, truncated = await find_missing([rule for grant in grants for rule in grant.rules], requested)
         if not missing:
             return ""
@@ -85,6 +104,10 @@ class EscalationChecker:
         if truncated:
             lines.append("(further permissions omitted)")
         return "\n".join(lines) + (f"; resolution errors: [{error}]" if error else "")
+
+
+def _parsed_rules(role: JsonObject) -> Iterator[PolicyRule]:
+    return map(PolicyRule.parse, role.get("rules") or ())
 
 
 async def find_missing(held: Sequence[PolicyRule], requested: Iterable[PolicyRule]) -> tuple[list[PolicyRule], bool]:

@@ -62,7 +62,8 @@ async def impersonate(
         else:
             return _add_implied_groups(replace(target, groups=("system:nodes",)) if _node_name(target) else target)
     try:
-        await _authorize_legacy(authorizer, user, target, kube)
+        for permission in permissions_for(headers, kube):
+            await require(authorizer, user, permission)
     except StatusError as error:
         raise (denials[0] if denials else error) from None
     return _add_implied_groups(target)
@@ -129,12 +130,14 @@ def _identity_checks(target: User, verb: str, **api: str) -> dict[str, list[Requ
     }
 
 
-async def _authorize_legacy(authorizer: Authorizer, user: User, target: User, kube: KubeVersion) -> None:
+def permissions_for(headers: Sequence[tuple[str, str]], kube: KubeVersion) -> list[RequestAttributes]:
+    """Return the permissions with the verb ``impersonate`` that allow the ``Impersonate-*`` headers on any release."""
+    if not (target := _parse_headers(headers)).name:
+        return []
     version = "v1" if kube.has(Feature.CONSTRAINED_IMPERSONATION) else ""
     checks = _identity_checks(target, "impersonate", group="", version=version)
-    for resource in sorted(checks, key=lambda resource: resource == "uids"):  # the UID is checked last
-        for check in dict.fromkeys(checks[resource]):
-            await require(authorizer, user, check)
+    in_order = sorted(checks, key=lambda resource: resource == "uids")  # the UID is checked last
+    return [check for resource in in_order for check in dict.fromkeys(checks[resource])]
 
 
 async def _authorize_constrained(

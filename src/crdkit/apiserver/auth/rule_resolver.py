@@ -60,6 +60,8 @@ class RuleResolver:
         self._rules: dict[str, tuple[PolicyRule, ...]] = {}
         self._bindings_by_subject: dict[_SubjectKey, dict[str, _BoundSubject]] = {}
         self._subjects_by_binding: dict[str, list[_SubjectKey]] = {}
+        self.generation = 0
+        """Grows with each change of a role or a binding."""
         self._unsubscribe = []
         for kind in (CLUSTER_ROLE, ROLE, CLUSTER_ROLE_BINDING, ROLE_BINDING):
             self._unsubscribe.append(cache.subscribe(kind.prefix, partial(self._on_event, kind)))
@@ -91,6 +93,11 @@ class RuleResolver:
                 grants.setdefault((subject.namespace, subject.binding), Grant(rules, subject))
         return list(grants.values()), join_messages(errors) if errors else ""
 
+    def namespaces_of(self, user: User) -> set[str]:
+        """Return the namespaces in which a RoleBinding names a user or one of its groups."""
+        own = {("User", user.name), *(("Group", group) for group in user.groups)}
+        return {namespace for namespace, kind, name in self._bindings_by_subject if namespace and (kind, name) in own}
+
     def role_rules(self, kind: str, name: str, namespace: str) -> tuple[PolicyRule, ...]:
         """Return the rules of a Role or ClusterRole. Raises `RoleNotFound`."""
         role, path = (CLUSTER_ROLE, name) if kind == CLUSTER_ROLE.kind else (ROLE, f"{namespace}/{name}")
@@ -100,6 +107,7 @@ class RuleResolver:
         return rules
 
     def _on_event(self, kind: BuiltinKind, event: Event) -> None:
+        self.generation += 1
         for subject in self._subjects_by_binding.pop(event.key, ()):
             bindings = self._bindings_by_subject[subject]
             del bindings[event.key]

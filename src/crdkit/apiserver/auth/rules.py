@@ -27,6 +27,24 @@ class PolicyRule(NamedTuple):
         return cls(*[tuple(rule.get(field) or ()) for field in fields])
 
 
+class Need(NamedTuple):
+    """A single permission that a request needs in a namespace, which is empty for the whole cluster."""
+
+    permission: PolicyRule
+    namespace: str
+    reason: str = ""
+    """What it is needed for, such as ``to set blockOwnerDeletion``, unless it is that for the request's own verb."""
+
+    @classmethod
+    def of(cls, request: RequestAttributes, reason: str = "") -> Need:
+        """Return the need for the permission that allows a request."""
+        if not request.is_resource:
+            return cls(PolicyRule((request.verb,), urls=(request.path,)), "", reason)
+        resource = f"{request.resource}/{request.subresource}" if request.subresource else request.resource
+        names = (request.name,) if request.name else ()
+        return cls(PolicyRule((request.verb,), (request.group,), (resource,), names), request.namespace, reason)
+
+
 EVERYTHING: Final = (PolicyRule(verbs=(ALL,), groups=(ALL,), resources=(ALL,)), PolicyRule(verbs=(ALL,), urls=(ALL,)))
 """The rules of cluster-admin."""
 

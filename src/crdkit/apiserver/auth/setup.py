@@ -3,7 +3,7 @@
 # ruff: noqa: PLC0415 (a server imports only the authenticators and authorizers that it uses)
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import AsyncExitStack
 from functools import cached_property
 from pathlib import Path
@@ -17,6 +17,7 @@ from crdkit.apiserver.auth.authorization import Authorizer, Chain
 from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.auth.rbac import RbacAuthorizer
 from crdkit.apiserver.auth.rule_resolver import RuleResolver
+from crdkit.apiserver.auth.rules import Need
 from crdkit.apiserver.auth.service_accounts.key_source import KeySource
 from crdkit.apiserver.auth.service_accounts.tokens import ServiceAccountTokens
 from crdkit.apiserver.auth.token_reviews import TokenAuthenticator
@@ -42,8 +43,11 @@ class AccessSetup:
         self._audiences = tuple(options["api_audiences"] or options["service_account_issuer"])
         self._cached_results: ExpiringCache | None = None
 
-    def create(self, tokens: Mapping[str, User]) -> AccessControl:
-        """Return the authenticator, with these static tokens, and the authorizer. Raises `InvalidOption`."""
+    def create(self, tokens: Mapping[str, User], on_needs: Callable[[Iterable[Need]], object]) -> AccessControl:
+        """Return the access control with these static tokens. ``on_needs`` is as in `EscalationChecker`.
+
+        Raises `InvalidOption`.
+        """
         options = self._options
         key_files = [Path(file) for file in options["service_account_key_file"]]
         keys = KeySource(self._cache, optional_path(options["service_account_signing_key_file"]), key_files)
@@ -57,7 +61,7 @@ class AccessSetup:
         authenticator = Authenticator(tokens, accounts, self._audiences, self._further_tokens(), self._open_paths())
         rules = RuleResolver(self._cache)
         authorizer = self._authorizer(rules)
-        return AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer))
+        return AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer, on_needs))
 
     def forget_results(self) -> None:
         """Make the authenticators and authorizers forget what they have cached."""

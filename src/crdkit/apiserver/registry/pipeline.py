@@ -14,6 +14,7 @@ from crdkit.apiserver.managedfields.manager import ignore_timestamp_changes
 from crdkit.apiserver.registry import metadata
 from crdkit.apiserver.registry.admission import AdmissionChain, RequestAdmission
 from crdkit.apiserver.registry.context import WriteContext
+from crdkit.apiserver.registry.permissions import note_owner_needs
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.strategy import Strategy
 from crdkit.apiserver.trace.decisions import is_recording, note_name, note_rejected_update
@@ -50,6 +51,8 @@ async def prepare_write(
         ctx.request.warnings += await ctx.run(lambda: list(strategy.warnings(new, old)))
         if old is not None and (ctx.applied is None or not ctx.applied.forces_update(new)):
             await ctx.run(ignore_timestamp_changes, new, old)
+        if is_recording():
+            note_owner_needs(ctx, new, old)
         await admission.validate(new)
     except StatusError:
         if old is not None and is_recording() and not endpoint.has_own_kind:  # ``new`` may still be a Scale.

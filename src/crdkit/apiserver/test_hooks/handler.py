@@ -9,10 +9,13 @@ from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.auth.rule_resolver import RuleResolver
 from crdkit.apiserver.endpoints.messages import YAML, HttpResponse
 from crdkit.apiserver.test_hooks.control import ControlHandler, check_types
 from crdkit.apiserver.test_hooks.faults import Fault, FaultInjector
 from crdkit.apiserver.test_hooks.matching import RequestMatcher, target_of
+from crdkit.apiserver.test_hooks.needs import NeedsLedger, Use
+from crdkit.apiserver.test_hooks.role_check import check_role
 from crdkit.apiserver.test_hooks.roles import minimal_roles
 from crdkit.apiserver.trace.entries import RequestEntry
 from crdkit.apiserver.trace.trace import Trace, TraceOverflow
@@ -32,9 +35,17 @@ _FAULT_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
 class HooksHandler(ControlHandler):
     """Serves the HTTP API under ``/crdkit/`` for injecting faults and reading recorded requests."""
 
+    ledger: NeedsLedger
+    """Is available after `follow`."""
+
     def __init__(self, trace: Trace) -> None:
         self.injector = FaultInjector()
         self._trace = trace
+
+    def follow(self, resolver: RuleResolver) -> NeedsLedger:
+        """Return the observer that records the permissions of requests. It must come after that of the trace."""
+        self.ledger = NeedsLedger(self._trace, resolver)
+        return self.ledger
 
     @override
     async def route(self, method: str, path: str, parameters: JsonObject) -> HttpResponse | None:
@@ -65,13 +76,40 @@ class HooksHandler(ControlHandler):
                 requests = _parse_matcher(parameters).select(self._trace.requests())
                 result["items"] = [_describe_request(request) async for request in time_sliced(requests)]
             case "GET", "role":
-                cluster_wide = parameters.pop("clusterWide", False) in (True, "true")
-                requests = _parse_matcher(parameters).select(self._trace.requests())
-                roles = await run_in_thread(minimal_roles, requests, "operator", cluster_wide=cluster_wide)
-                return HttpResponse(roles.encode(), content_type=YAML)
+                return await self._role(parameters)
+            case "GET", "role/check":
+                result = await self._role_check(parameters)
             case _:
                 return None
         return HttpResponse(json.encode(result))
+
+    async def _role(self, parameters: JsonObject) -> HttpResponse:
+        cluster_wide, whole_session = _pop_flag(parameters, "clusterWide"), _pop_flag(parameters, "wholeSession")
+        if (matcher := _parse_matcher(parameters)).name is not None:
+            raise ValueError("a role does not tell objects apart, so select its requests without a name")
+        uses = self.ledger.needs(whole_session=whole_session).uses
+        selected = [use for use in uses if matcher.matches(use.request, use.user) or _selects_all_of(matcher, use)]
+        roles = await run_in_thread(minimal_roles, selected, "operator", cluster_wide=cluster_wide)
+        return HttpResponse(roles.encode(), content_type=YAML)
+
+    async def _role_check(self, parameters: JsonObject) -> JsonObject:
+        needs = self.ledger.needs(whole_session=_pop_flag(parameters, "wholeSession"))
+        check_types(parameters, {"user": (str,)})
+        if "user" not in parameters:
+            raise ValueError("user is required")
+        try:
+            return asdict(await run_in_thread(check_role, needs, parameters["user"]))
+        except LookupError as error:
+            raise StatusError(failure(404, "NotFound", str(error))) from error
+
+
+def _pop_flag(parameters: JsonObject, name: str) -> bool:
+    return parameters.pop(name, False) in (True, "true")
+
+
+def _selects_all_of(matcher: RequestMatcher, use: Use) -> bool:
+    """Return whether a matcher selects all requests of a use's user, and so also those for URLs."""
+    return matcher in (RequestMatcher(), RequestMatcher(user=use.user))
 
 
 def _parse_matcher(parameters: JsonObject) -> RequestMatcher:

@@ -6,18 +6,20 @@ They find the request through a context variable, which also reaches worker thre
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
-from itertools import islice
+from itertools import chain, islice
 from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import fingerprint
+from crdkit.apiserver.auth.rules import Need
 from crdkit.apiserver.trace.differences import differences
 from crdkit.apiserver.trace.entries import Denial, Effects, Origin, WebhookFailure
 
 MAX_ITEMS: Final = 20
 """How many dropped, ignored or attempted fields and failed webhook calls are kept for one request."""
+_MAX_NEEDS: Final = 5000
 _MAX_COMPARED_VALUES: Final = 2000
 _MAX_PATH_LENGTH: Final = 500
 _MAX_MESSAGE_LENGTH: Final = 20_000
@@ -51,6 +53,13 @@ def note_denial(denial: Denial) -> None:
     """Record that the user of the request lacks a permission besides the one for its own verb."""
     if effects := current_effects.get():
         effects.denial = denial
+
+
+def note_needs(needs: Iterable[Need]) -> None:
+    """Record permissions that the request of a client needs besides the one for its own verb."""
+    effects = current_effects.get()
+    if effects and effects.origin is Origin.NETWORK:  # A write that is retried reports the same ones again.
+        effects.needs = tuple(dict.fromkeys(islice(chain(effects.needs, needs), _MAX_NEEDS)))
 
 
 def note_dry_run() -> None:

@@ -10,6 +10,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.auth.attributes import RequestAttributes
+from crdkit.apiserver.auth.rules import Need
 from crdkit.apiserver.storage.types import Event, Revision
 
 _SHORT_MESSAGE_LENGTH: Final = 500
@@ -74,6 +75,8 @@ class Effects:
     is_dry_run: bool = False
     denial: Denial | None = None
     """The denial of a second verb that the request turned out to need, as an apply that creates an object does."""
+    needs: tuple[Need, ...] = ()
+    """The permissions that a client's request needs besides the one for its own verb."""
     writer: Writer | None = None
     name: str = ""
     """The name of the object in a create, whose URL has none."""

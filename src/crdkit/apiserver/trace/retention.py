@@ -11,6 +11,7 @@ ARCHIVE_BYTES: Final = 8 * 1024 * 1024
 """The limit for the priority part of an `Archive`, and also that for the rest."""
 _ENTRY_BYTES: Final = 1024
 """About the memory that an entry takes apart from its texts."""
+_NEED_BYTES: Final = 350
 
 
 class Kept(NamedTuple):
@@ -39,6 +40,7 @@ def _size_of_request(entry: RequestEntry) -> int:
     texts = (entry.body, entry.content_type, entry.user, entry.agent, entry.audit_id, entry.info.name)
     # The segments of the path are kept a second time, as the group, namespace and so on.
     size = _ENTRY_BYTES + sum(map(len, texts)) + 2 * len(entry.info.path) + 40 * len(effects.revisions)
+    size += _NEED_BYTES * len(effects.needs)
     size += len(entry.label_selector) + len(entry.field_selector)
     if entry.status or entry.warnings or any(effects.losses):
         size += len(repr((entry.status, entry.warnings, effects.losses, effects.attempted)))

@@ -82,7 +82,8 @@ class Trace:
         """The hashes of the keys of deleted objects."""
         self._first_rejections: dict[int, float] = {}
         """When each request was first rejected, by the hash of `_likeness`."""
-        self._first_request = self.next_number
+        self.first_request = self.next_number
+        """The number of the first entry since the requests were last cleared."""
         self._first_open = self.next_number
 
     def follow(self, cache: Cache, tokens: Iterable[str]) -> None:
@@ -224,7 +225,7 @@ class Trace:
 
     def latest_requests(self) -> list[RequestEntry]:
         """Return the requests of clients and tests since `forget_requests` that are still kept. This is thread-safe."""
-        return [request for request in self.kept_requests() if request.number >= self._first_request]
+        return [request for request in self.kept_requests() if request.number >= self.first_request]
 
     def kept_requests(self) -> list[RequestEntry]:
         """Return the latest requests of clients and tests, also from before `forget_requests`. This is thread-safe."""
@@ -236,14 +237,14 @@ class Trace:
 
     def requests(self) -> list[RequestEntry]:
         """Return all requests of clients and tests since `forget_requests`. Raises `TraceOverflow`."""
-        if self._requests.first_number > self._first_request:
+        if self._requests.first_number > self.first_request:
             limit = retention.WINDOW_BYTES >> 20
             raise TraceOverflow(f"more than {limit} MiB of requests were recorded; clear them more often")
         return self.latest_requests()
 
     def forget_requests(self) -> None:
         """Leave the requests so far out of the results of `requests`. They stay in the trace."""
-        self._first_request = self.next_number
+        self.first_request = self.next_number
 
 
 def _likeness(request: RequestEntry) -> int:

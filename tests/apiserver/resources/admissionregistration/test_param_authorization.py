@@ -10,7 +10,7 @@ from crdkit.apimachinery.scheme.kinds import MUTATING_POLICY, VALIDATING_POLICY
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import ALLOWED, Decision, Permissions
-from crdkit.apiserver.auth.user import MASTERS, User
+from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.resources.admissionregistration.param_authorization import (
     authorize_param_kind,
     authorize_param_ref,
@@ -67,7 +67,6 @@ async def test_param_kind_must_be_readable(cluster: Registry, authorizer: Record
 @pytest.mark.parametrize(
     ("user", "spec", "before"),
     [
-        (User("root", (MASTERS,)), {"paramKind": CONFIG_MAP}, None),
         (ALICE, {}, None),
         (ALICE, {"paramKind": CONFIG_MAP}, {"paramKind": CONFIG_MAP}),
     ],

@@ -8,6 +8,7 @@ from crdkit.apiserver.auth.authorization import forbidden_error
 from crdkit.apiserver.registry import field_management, metadata
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.options import write_options
+from crdkit.apiserver.registry.permissions import authorize_any
 from crdkit.apiserver.registry.request import Request, Response
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.store import Store
@@ -50,7 +51,8 @@ async def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObjec
     attributes = RequestAttributes(
         "create", info.group, info.plural, request.namespace, request.name, request.subresource, version=info.version
     )
-    decision = await store.cluster.access_control.authorizer.authorize(request.user, attributes)
+    authorizer = store.cluster.access_control.authorizer
+    decision = await authorize_any(authorizer, request.user, [attributes], "to create the missing object")
     if not decision.allowed:
         if decision.error:
             raise internal_error(decision.error)

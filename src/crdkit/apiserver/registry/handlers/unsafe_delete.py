@@ -12,6 +12,7 @@ from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.registry import metadata
 from crdkit.apiserver.registry.delete_options import IGNORE_READ_ERRORS, unsafe_option_error
 from crdkit.apiserver.registry.info import ResourceInfo
+from crdkit.apiserver.registry.permissions import authorize_any
 from crdkit.apiserver.registry.request import Request, Response
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.registry.store import Store
@@ -50,7 +51,8 @@ async def _authorize(store: Store, info: ResourceInfo, request: Request) -> None
     attributes = RequestAttributes(
         _VERB, info.group, info.plural, request.namespace, request.name, version=info.version
     )
-    decision = await store.cluster.access_control.authorizer.authorize(request.user, attributes)
+    authorizer = store.cluster.access_control.authorizer
+    decision = await authorize_any(authorizer, request.user, [attributes], "to delete an unreadable object")
     if not decision.allowed:
         note_denial(Denial(_VERB, decision.reason))
         raise forbidden(info.group_resource, request.name, f'not permitted to do "{_VERB}", reason: {decision.reason}')

@@ -9,6 +9,7 @@ from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.attributes import RequestAttributes
+from crdkit.apiserver.registry import permissions
 from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.resources.admission_plugins.common import rejection
@@ -25,38 +26,28 @@ class OwnerReferencesPermissionEnforcement(AdmissionPlugin):
 
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        owners, previous = ((obj and obj["metadata"].get("ownerReferences")) or [] for obj in (new, old))
-        info, request, authorize = ctx.info, ctx.request, self.cluster.access_control.authorizer.authorize
-        if owners == previous or (info.group, info.plural, request.subresource) == ("", "pods", "status"):
-            return
+        user, authorize = ctx.request.user, self.cluster.access_control.authorizer.authorize
 
         async def require(permission: RequestAttributes, detail: str) -> None:
-            if not (decision := await authorize(request.user, permission)).allowed:
+            if not (decision := await authorize(user, permission)).allowed:
                 raise rejection(ctx, new, f"{detail}: {decision.reason}, {decision.error or '<nil>'}")
 
-        if old is not None:
-            target = (info.group, info.plural, request.namespace, request.name, request.subresource, info.version)
-            detail = "cannot set an ownerRef on a resource you can't delete"
-            await require(RequestAttributes("delete", *target), detail)
-        blocked = {owner["uid"] for owner in previous if owner.get("blockOwnerDeletion")}
-        added = [owner for owner in owners if owner.get("blockOwnerDeletion") and owner["uid"] not in blocked]
-        if not added or (await authorize(request.user, _FINALIZE_ANYTHING)).allowed:
+        if deletion := permissions.permission_to_change_owners(ctx, new, old):
+            await require(deletion, "cannot set an ownerRef on a resource you can't delete")
+        blocked = permissions.newly_blocked_owners(ctx, new, old)
+        if not blocked or (await authorize(user, _FINALIZE_ANYTHING)).allowed:
             return
-        async for owner in time_sliced(added):
+        async for owner in time_sliced(blocked):
+            if (blocking := permissions.permission_to_block(ctx, owner)) is None:
+                raise rejection(ctx, new, _unknown_kind(owner["apiVersion"], owner["kind"]))
             await require(
-                self._finalizers_of(ctx, new, owner),
+                blocking,
                 "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on",
             )
 
-    def _finalizers_of(self, ctx: WriteContext, obj: JsonObject, owner: JsonObject) -> RequestAttributes:
-        api_version, kind = owner["apiVersion"], owner["kind"]
-        if (info := self.cluster.resolve_kind(api_version, kind)) is None:
-            detail = (
-                f"cannot set blockOwnerDeletion in this case because cannot find RESTMapping for APIVersion"
-                f" {api_version} Kind {kind}: no matches for kind {quote(kind)} in version {quote(api_version)}"
-            )
-            raise rejection(ctx, obj, detail)
-        namespace = ctx.request.namespace if info.namespaced else ""
-        return RequestAttributes(
-            "update", info.group, info.plural, namespace, owner["name"], "finalizers", info.version
-        )
+
+def _unknown_kind(api_version: str, kind: str) -> str:
+    return (
+        f"cannot set blockOwnerDeletion in this case because cannot find RESTMapping for APIVersion"
+        f" {api_version} Kind {kind}: no matches for kind {quote(kind)} in version {quote(api_version)}"
+    )

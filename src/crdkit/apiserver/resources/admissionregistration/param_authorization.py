@@ -10,8 +10,9 @@ from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import MUTATING_POLICY, BuiltinKind
 from crdkit.apiserver.auth.attributes import RequestAttributes
-from crdkit.apiserver.auth.user import MASTERS, User
+from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.registry.context import Cluster
+from crdkit.apiserver.registry.permissions import authorize_any
 
 
 async def authorize_param_kind(
@@ -66,7 +67,8 @@ async def _can_read(cluster: Cluster, user: User, param_kind: JsonObject | None,
         info = cluster.resolve_kind(param_kind["apiVersion"], param_kind["kind"])
         group, resource = param_kind["apiVersion"].rpartition("/")[0], info.plural if info else "*"
     attributes = RequestAttributes("get" if name else "list", group, resource, namespace, name)
-    return MASTERS in user.groups or (await cluster.access_control.authorizer.authorize(user, attributes)).allowed
+    authorizer, reason = cluster.access_control.authorizer, "to use it as a policy's parameter"
+    return (await authorize_any(authorizer, user, [attributes], reason)).allowed
 
 
 def _format_user(user: User) -> str:

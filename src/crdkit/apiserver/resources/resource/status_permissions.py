@@ -13,6 +13,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import Authorizer, forbidden_error
 from crdkit.apiserver.auth.user import User, split_service_account
+from crdkit.apiserver.registry.permissions import authorize_any
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.resources.resource.claims import device_id
 
@@ -48,10 +49,8 @@ async def missing_permissions(
 
 async def _denial(authorizer: Authorizer, user: User, choices: list[RequestAttributes]) -> str | None:
     """Return why the first of the requests is denied, or None if any of them is allowed."""
-    decisions = [await authorizer.authorize(user, attributes) for attributes in choices]
-    if any(decision.allowed for decision in decisions):
-        return None
-    return str(forbidden_error(user, choices[0], decisions[0]))
+    decision = await authorize_any(authorizer, user, choices, "to change that part of the status")
+    return None if decision.allowed else str(forbidden_error(user, choices[0], decision))
 
 
 def _runs_on_allocated_node(user: User, allocation: JsonObject) -> bool:
