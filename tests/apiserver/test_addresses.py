@@ -43,7 +43,7 @@ async def test_a_service_is_routed_to_a_ready_endpoint(kube, expected):
         objects = Objects(registry)
         service = await objects.create("Service", spec={"ports": [{"name": "p", "port": 443}]})
         for spec, port, message in (
-            (service["spec"], 443, "no endpoints available"),
+            (service["spec"], 443, "endpoints"),
             (service["spec"], 80, "no service port 80"),
             ({"type": "ExternalName"}, 443, "unsupported service type"),
         ):

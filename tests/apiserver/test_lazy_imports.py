@@ -16,6 +16,14 @@ def test_import_loads_no_heavy_library(module):
 
 
 @pytest.mark.slow
+def test_a_plain_server_loads_nothing_for_flags_that_it_lacks():
+    code = "import sys, crdkit.testing; crdkit.testing.Server(tls=False).start().stop(); print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()
+    optional = ("plugins.configuration", "node_restriction", "quota.limited", "endpoint_routing", "flag_table")
+    assert not [name for name in loaded if name.endswith(optional)]
+
+
+@pytest.mark.slow
 def test_serve_loads_no_reader_of_manifests():
     code = "import sys, crdkit.cli.commands.serve; print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()

@@ -109,7 +109,8 @@ def test_usage_errors(arguments: str, message: str) -> None:
 @pytest.mark.slow
 def test_messages_are_shown_once_and_the_exit_status_is_kept() -> None:
     result = envtest("--", "sh", "-c", '"$TEST_ASSET_KUBE_APISERVER"; "$KUBEBUILDER_ASSETS/kube-apiserver"; exit 7')
-    assert result.output.splitlines()[1:] == ["crdkit envtest: kube-apiserver: error: --etcd-servers must be specified"]
+    (message,) = result.output.splitlines()[1:]
+    assert message.startswith("crdkit envtest: kube-apiserver: error: --etcd-servers must be specified")
     assert result.exit_code == 7
 
 

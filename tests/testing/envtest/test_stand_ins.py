@@ -197,3 +197,15 @@ def test_a_stand_in_exits_when_the_test_process_is_killed(plane: ControlPlane) -
         wait_until(lambda: is_listening(plane.etcd_port))
         suite.kill()
     wait_until(lambda: not is_listening(plane.etcd_port))
+
+
+@pytest.mark.parametrize("flag", ["--audit-log-path", "--audit-policy-file"])
+def test_nothing_is_audited_with_only_one_of_the_flags(plane: ControlPlane, tmp_path: Path, flag: str) -> None:
+    content = "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}" if "policy" in flag else ""
+    (tmp_path / "audit").write_text(content)
+    plane.start_etcd()
+    apiserver = plane.start_apiserver(f"{flag}={tmp_path}/audit", "--etcd-prefix=/unused")
+    assert plane.admin.get(CONFIG_MAPS).status_code == 200
+    apiserver.terminate()
+    assert apiserver.wait(TIMEOUT) == 0
+    assert (plane.messages(), (tmp_path / "audit").read_text()) == ("", content)

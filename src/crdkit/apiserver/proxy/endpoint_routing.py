@@ -38,6 +38,7 @@ def _from_slices(cache: Cache, namespace: str, name: str) -> Iterator[tuple[list
 
 
 def _from_endpoints(cache: Cache, namespace: str, name: str) -> Iterator[tuple[list[str], list[JsonObject]]]:
-    entry = cache.get(f"{_ENDPOINTS.prefix}{namespace}/{name}")
-    for subset in json.decode(entry.value).get("subsets", ()) if entry else ():
+    if not (entry := cache.get(f"{_ENDPOINTS.prefix}{namespace}/{name}")):
+        raise LookupError(f'endpoints "{name}" not found')
+    for subset in json.decode(entry.value).get("subsets", ()):
         yield [item["ip"] for item in subset.get("addresses", ())], subset.get("ports", [])
