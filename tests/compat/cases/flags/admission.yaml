@@ -141,6 +141,13 @@ cases:
     body: {metadata: {name: a}, spec: {serviceAccountName: absent, containers: *containers}}
     show: [message]
   - {do: POST /api/v1/nodes, body: {metadata: {name: a}}, show: [spec]}
+- name: pod-group-protection
+  since: "1.37"
+  server: {flags: [--feature-gates=GenericWorkload=true, --runtime-config=scheduling.k8s.io/v1beta1]}
+  steps:
+  - do: POST /apis/scheduling.k8s.io/v1beta1/namespaces/default/podgroups
+    body: {metadata: {name: a}, spec: {schedulingPolicy: {basic: {}}}}
+    show: [metadata.finalizers]
 - name: unknown-field
   server:
     flags: &flags ["--admission-control-config-file=${DIR}/admission.json"]

@@ -40,6 +40,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
         "persistentvolumeclaims",
         "volumeattributesclasses.storage.k8s.io",
     ),
+    "volumes:PodGroupProtection": ("podgroups.scheduling.k8s.io", "compositepodgroups.scheduling.k8s.io"),
     "owner_references:OwnerReferencesPermissionEnforcement": ("*",),
     "volumes:PersistentVolumeClaimResize": ("persistentvolumeclaims",),
     "runtime_class:RuntimeClass": ("pods",),
@@ -66,7 +67,6 @@ _IDLE: Final = (
     "AlwaysAdmit",
     "AuthorizationConditionsEnforcer",
     "JobValidation",
-    "PodGroupProtection",
     "PodGroupWorkloadExists",
 )
 """The plugins that do nothing, or nothing without a feature gate that crdkit does not implement."""

@@ -1,4 +1,4 @@
-"""The StorageObjectInUseProtection and PersistentVolumeClaimResize admission plugins."""
+"""The StorageObjectInUseProtection, PodGroupProtection and PersistentVolumeClaimResize admission plugins."""
 
 from typing import Final, override
 
@@ -16,6 +16,8 @@ PROTECTION_FINALIZERS: Final = {
     "PersistentVolume": "kubernetes.io/pv-protection",
     "PersistentVolumeClaim": "kubernetes.io/pvc-protection",
     "VolumeAttributesClass": "kubernetes.io/vac-protection",
+    "PodGroup": "scheduling.k8s.io/podgroup-protection",
+    "CompositePodGroup": "scheduling.k8s.io/compositepodgroup-protection",
 }
 
 
@@ -27,6 +29,10 @@ class StorageObjectInUseProtection(AdmissionPlugin):
         finalizer, finalizers = PROTECTION_FINALIZERS[ctx.info.kind], new["metadata"].get("finalizers") or []
         if old is None and finalizer not in finalizers:
             new["metadata"]["finalizers"] = [*finalizers, finalizer]
+
+
+class PodGroupProtection(StorageObjectInUseProtection):
+    """Does the same for new pod groups."""
 
 
 class PersistentVolumeClaimResize(AdmissionPlugin):
