@@ -44,11 +44,16 @@ class Gap(NamedTuple):
     applies: Callable[[JsonObject], object] = bool
     category: Category = Category.LIMITATION
 
+    @property
+    def message(self) -> str:
+        """The message of the Event."""
+        return f"{self.feature} is not simulated: {self.consequence}"
+
     def report(self, reporter: Reconciler, obj: JsonObject) -> None:
         """Create the Event for an object that relies on the feature. For a pod, the Event is about its workload."""
         if reporter.kind is POD:
             obj = reporter.informers.workload(obj)
-        reporter.warn(obj, NOT_SIMULATED, f"{self.feature} is not simulated: {self.consequence}", self.category)
+        reporter.warn(obj, NOT_SIMULATED, self.message, self.category)
 
 
 def _has_hard_spread(pod: JsonObject) -> bool:

@@ -4,7 +4,7 @@ import hashlib
 import logging
 from typing import Final, NamedTuple, override
 
-from crdkit.apimachinery.gocompat.lru import LRUCache
+from crdkit.apimachinery.gocompat.lru import ENTRY_OVERHEAD, LRUCache
 from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
@@ -26,6 +26,8 @@ MAX_EVENTS_PER_OBJECT: Final = 25
 """The most Normal Events about one generation of an object, like the burst that client-go allows."""
 MAX_EVENTS: Final = 20_000
 """Normal Events are dropped while the server has this many Events, and Warnings while it has twice as many."""
+_REMEMBERED_BYTES: Final = MAX_EVENTS * (ENTRY_OVERHEAD + 1)
+"""The size of a cache with as many entries as there can be Events."""
 _MAX_GAPS: Final = 100
 _MAX_MESSAGE_LENGTH: Final = 1024
 _MAX_NOTE_LENGTH: Final = 20_000
@@ -55,8 +57,8 @@ class Recorder(Controller):
     def __init__(self, registry: Registry) -> None:
         super().__init__(registry)
         self._pending: dict[str, tuple[JsonObject, User]] = {}
-        self._counts: LRUCache[str, int] = LRUCache(MAX_EVENTS)
-        self._noted: LRUCache[int, bool] = LRUCache(MAX_EVENTS)
+        self._counts: LRUCache[str, int] = LRUCache(_REMEMBERED_BYTES)
+        self._noted: LRUCache[int, bool] = LRUCache(_REMEMBERED_BYTES)
         self._stored = 0
         self._gaps: dict[str, dict[str, None]] = {}
         """The messages of the Events that say what was not simulated, each with the objects that it is about."""
@@ -69,6 +71,10 @@ class Recorder(Controller):
             line = f"{abbreviate(names)}: {message}"
             lines.append(MissingRule(line) if isinstance(message, MissingRule) else line)
         return lines
+
+    def subjects_of(self, message: str) -> list[str]:
+        """Return the objects, such as ``Job a``, that have relied on a gap with this message, also deleted ones."""
+        return list(self._gaps.get(message, ()))
 
     def note(self, obj: JsonObject, category: Category, message: str) -> None:
         """Add a decision about an object to the server's trace, if it has one and lacks that decision."""

@@ -184,7 +184,16 @@ def test_what_is_not_simulated_is_one_line_unless_it_concerns_the_wait(trace: Se
         trace.add("note", 0, category="limitation", kind="Kite", name=name, message=message)
     trace.write(0, {})
     trace.poll(1, 5)
-    assert facts(trace) == ["Kite default/a: own", "Not simulated (1 of 2): Kite default/b: first"]
+    assert facts(trace) == ["Kite default/a: own", "Not simulated: Kite default/b: first. Also: second"]
+
+
+def test_each_sort_of_gap_is_named_without_its_consequence(trace: SectionBuilder) -> None:
+    features = [f"The {'very ' * number}odd feature" for number in range(16)]
+    for feature in features:
+        trace.add("note", 0, category="limitation", kind="Kite", name="b", message=f"{feature} is not simulated: so")
+    _, *lines = trace.summary()
+    assert [feature for feature in features if f"{feature} is not simulated" not in " ".join(lines)] == []
+    assert (len(lines), " ".join(lines).count(": so")) == (3, 1)
 
 
 @pytest.mark.parametrize(

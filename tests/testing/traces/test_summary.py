@@ -514,7 +514,9 @@ def test_controllers_that_do_not_run() -> None:
                 "(in pytest, crdkit_simulate)"
             ),
         ]
-        assert printed(server)[1].startswith("Not simulated (1 of 2): ")
+        assert printed(server)[1].endswith(
+            ". Also: the owner was deleted, but no garbage collector runs without --controllers"
+        )
 
 
 def test_pod_of_a_rollout_that_was_undone_is_given_with_its_successor(cluster: Server) -> None:
@@ -641,8 +643,8 @@ def test_cleanup_does_not_displace_what_was_not_simulated() -> None:
         _, owner, _ = server.apply([CRD, KITE, deployment()])
         server.apply(config_map("a", ownerReferences=reference(owner)))
         server.delete("Kite", "a")
-        (line,) = (line for line in printed(server) if line.startswith("Not simulated (1 of 2)"))
-        assert "without --simulate" in line
+        (line,) = (line for line in printed(server) if line.startswith("Not simulated: "))
+        assert "without --simulate" in line.partition("Also")[0]
 
 
 def test_loop_over_the_methods_of_the_server_is_a_wait(server: Server) -> None:
@@ -662,3 +664,42 @@ def test_wait_that_is_interrupted_is_recorded(server: Server) -> None:
 def test_dry_run_in_the_body_of_a_deletion(server: Server, http: httpx2.Client) -> None:
     http.request("DELETE", f"{KITES}/a", json={"dryRun": ["All"]})
     assert " by operator (dry run): " in printed(server)[1]
+
+
+def test_every_field_that_a_gate_has_dropped_is_named() -> None:
+    with Server(kube_version="1.34", controllers=False) as server:
+        workload = deployment()
+        spec = workload["spec"]["template"]["spec"]
+        spec |= {"hostnameOverride": "a", "volumes": [{"name": "a", "image": {"reference": "a"}}]}
+        spec["containers"][0]["lifecycle"] = {"stopSignal": "SIGTERM"}
+        server.apply([workload, workload | {"metadata": {"name": "other"}}])
+        (line,) = (line for line in printed(server) if line.startswith("Dropped, since a feature gate is off: "))
+    assert line.count("Deployment ") == 3
+    assert "Deployment spec.template.spec.hostnameOverride (HostnameOverride)" in line
+    assert re.search(r"image \(ImageVolume\)", line)
+    assert re.search(r"stopSignal \(ContainerStopSignals\)", line)
+
+
+def test_a_pod_without_a_program_is_said_to_have_none(cluster: Server) -> None:
+    cluster.apply(deployment())
+    cluster.wait_for("Deployment", "web", "Available")
+    assert "a container without --exec runs no program" in printed(cluster)[-1]
+    assert not any("feature gate" in line for line in printed(cluster))
+
+
+@pytest.mark.parametrize(
+    ("steps", "shown"),
+    [
+        ("get child, get parent, delete parent", ["child", "parent"]),
+        ("get child, get other, delete other, get parent, delete parent, get parent", ["child", "parent"]),
+        ("get child, get parent, get parent, delete parent", ["parent"]),
+        ("get child, delete other, get parent", ["parent"]),
+    ],
+)
+def test_a_cleanup_does_not_replace_the_last_read(
+    server: Server, http: httpx2.Client, steps: str, shown: list[str]
+) -> None:
+    server.apply([config_map(name) for name in ("child", "other", "parent")])
+    for verb, name in map(str.split, steps.split(", ")):
+        http.request(verb, f"{CONFIG_MAPS}/{name}")
+    assert re.findall(r"ConfigMap default/(\w+): the last read", server.summary()) == shown

@@ -36,7 +36,9 @@ class AccessLog(LogWriter):
         }
         optional = {
             "impersonator": entry.impersonator,
-            "dropped": ",".join(entry.effects.dropped + entry.effects.dropped_in_storage),
+            "dropped": ",".join(
+                entry.effects.dropped + entry.effects.dropped_in_storage + entry.effects.dropped_by_gates
+            ),
             "ignored": ",".join(entry.effects.ignored),
             "warnings": str(len(entry.warnings) or ""),
         }

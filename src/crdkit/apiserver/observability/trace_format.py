@@ -110,6 +110,7 @@ def _request_line(request: RequestEntry) -> lines.Request:
         fault=request.fault,
         dropped=effects.dropped,
         dropped_in_storage=effects.dropped_in_storage,
+        dropped_by_gates=effects.dropped_by_gates,
         ignored=effects.ignored,
     )
     if request.status or request.warnings or effects.webhook_failures:

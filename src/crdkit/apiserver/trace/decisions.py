@@ -102,6 +102,12 @@ def note_dropped_in_storage(fields: Iterable[FieldPath]) -> None:
         effects.dropped_in_storage = _extended(effects.dropped_in_storage, fields)
 
 
+def note_dropped_by_gate(field: str, gate: str) -> None:
+    """Record that a field, such as ``spec.a``, was removed from the request's object because a feature gate is off."""
+    if effects := current_effects.get():  # The types limit how many there are.
+        effects.dropped_by_gates = tuple(dict.fromkeys([*effects.dropped_by_gates, f"{field} ({gate})"]))
+
+
 def is_recording() -> bool:
     """Return whether the current request has a trace, and so whether to do work that only the trace needs."""
     return current_effects.get() is not None

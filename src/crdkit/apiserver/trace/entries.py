@@ -88,6 +88,8 @@ class Effects:
     """The paths of the fields that were removed because the schema lacks them."""
     dropped_in_storage: tuple[str, ...] = ()
     """The paths of the fields that were removed because the schema of the storage version lacks them."""
+    dropped_by_gates: tuple[str, ...] = ()
+    """The fields that were removed because their feature gates are off, as in ``spec.a (SomeGate)``."""
     ignored: tuple[str, ...] = ()
     """The paths of the fields whose new values were discarded because the endpoint does not write them."""
     webhook_failures: tuple[WebhookFailure, ...] = ()
@@ -99,7 +101,7 @@ class Effects:
     @property
     def losses(self) -> tuple[tuple[str | WebhookFailure, ...], ...]:
         """The fields that were dropped or ignored, and the calls of webhooks that failed."""
-        return self.dropped, self.dropped_in_storage, self.ignored, self.webhook_failures
+        return self.dropped, self.dropped_in_storage, self.dropped_by_gates, self.ignored, self.webhook_failures
 
 
 @record(frozen=False, eq=False)

@@ -168,6 +168,7 @@ class Request(Line, tag="request"):
     warnings: Sequence[str] = ()
     dropped: Sequence[str] = ()
     dropped_in_storage: Sequence[str] = ()
+    dropped_by_gates: Sequence[str] = ()
     ignored: Sequence[str] = ()
     failed_webhooks: Sequence[str] = ()
     ignored_webhooks: Sequence[str] = ()

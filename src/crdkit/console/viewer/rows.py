@@ -223,7 +223,12 @@ def _request_remarks(request: Request) -> Iterator[Remark]:
         yield Remark("Injected fault", request.fault, "note")
     if request.impersonator:
         yield Remark("Impersonated by", request.impersonator)
-    lost = {"Dropped": request.dropped, "Dropped in storage": request.dropped_in_storage, "Ignored": request.ignored}
+    lost = {
+        "Dropped": request.dropped,
+        "Dropped in storage": request.dropped_in_storage,
+        "Dropped by a feature gate": request.dropped_by_gates,
+        "Ignored": request.ignored,
+    }
     yield from (Remark(label, ", ".join(paths), "warning") for label, paths in lost.items() if paths)
     yield from (Remark("Warning", text, "warning") for text in request.warnings)
     yield from (Remark("Webhook failed", text, "error") for text in request.failed_webhooks)

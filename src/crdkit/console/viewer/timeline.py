@@ -132,9 +132,8 @@ def _is_discovery(line: Line) -> bool:
 
 
 def _has_remarks(request: Request) -> bool:
-    return any(
-        (request.warnings, request.dropped, request.dropped_in_storage, request.ignored, request.ignored_webhooks)
-    )
+    dropped = request.dropped or request.dropped_in_storage or request.dropped_by_gates
+    return any((request.warnings, dropped, request.ignored, request.ignored_webhooks))
 
 
 def _clients(line: Line) -> Iterator[str]:

@@ -19,6 +19,7 @@ from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.storage.types import Event
 from crdkit.apiserver.trace.entries import Category
+from crdkit.simulation.gaps import COMPLETION
 from crdkit.simulation.kubelet import admission, checks, dependencies, images, lifecycle, pod_status, simulated
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.containers import (
@@ -43,7 +44,8 @@ _REJECTION_SECONDS: Final = 1.0
 """How long a workload's pod waits for its rejection. Its controller replaces it, and would otherwise never rest."""
 _PROBES: Final = {"startupProbe", "readinessProbe", "livenessProbe"}
 _IMAGE_ASSUMPTION: Final = (
-    'images count as pulled; the rule or crdkit/simulate annotation "pending,reason=ImagePullBackOff" changes that'
+    "a container without --exec runs no program; its image counts as pulled, unless the rule or crdkit/simulate "
+    'annotation "pending,reason=ImagePullBackOff" says otherwise'
 )
 _PROBE_ASSUMPTION: Final = 'probes pass without running; the rule or crdkit/simulate annotation "unready" changes that'
 _SHUTDOWN_ASSUMPTION: Final = (
@@ -338,6 +340,10 @@ class PodKubelet(Machine):
         self.note(pod, Category.ASSUMPTION, _IMAGE_ASSUMPTION)
         if container.spec.keys() & _PROBES:
             self.note(pod, Category.ASSUMED_SUCCESS, _PROBE_ASSUMPTION)
+
+    def skipped_commands(self) -> list[str]:
+        """Return the Jobs and pods, such as ``Job a``, whose commands have succeeded without running."""
+        return self._recorder.subjects_of(COMPLETION.message)
 
     def is_starting_container(self, pod: JsonObject) -> bool:
         """Return whether a container of a pod is being launched, or has yet to pass its postStart hook."""

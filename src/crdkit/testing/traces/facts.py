@@ -56,6 +56,8 @@ class Fact(NamedTuple):
     text: str
     example: Line
     details: Sequence[str] = ()
+    brief: str = ""
+    """A shorter text for a line that several facts share, if there is one."""
 
 
 def without_values(text: str, *names: str) -> str:

@@ -4,6 +4,7 @@ The other modules report everything that they find. Only this one decides the or
 it counts what it leaves out. It never concludes that something is over, stuck or the cause.
 """
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
@@ -25,6 +26,7 @@ from crdkit.testing.traces.facts import (
     clock,
     endpoint_of,
     program_of,
+    subjects,
 )
 from crdkit.testing.traces.index import Index
 from crdkit.testing.traces.reading import Section
@@ -40,6 +42,7 @@ _MAX_FACTS: Final = 12
 _MAX_UNRELATED_FACTS: Final = 3
 """How many facts that have no relation to the waits are shown beside those."""
 _MAX_ROUTINE_FACTS: Final = 2
+_MAX_PACKED_LINES: Final = 3
 _MAX_DETAILS: Final = 8
 """How many lines of a program's last output are shown."""
 _FINDERS: Final = (
@@ -66,6 +69,9 @@ _LAST_READS: Final = "Read last"
 _FACTS: Final = "Facts"
 _NOT_SIMULATED: Final = "Not simulated"
 _LACKING: Final = "Requested, but not implemented by crdkit"
+_GATED: Final = "Dropped, since a feature gate is off"
+_DETAIL: Final = re.compile(r"[:;] ")
+"""Ends the part of a message that says what was not simulated. Its consequence or a remedy follows."""
 _NOTHING: Final = "The trace has no rejected request or dropped field, and no wait was recognized."
 
 
@@ -103,7 +109,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
         periods = _longest(all_periods)
         described = [awaited.describe(period, is_first=period is periods[0]) for period in periods]
         last_reads = _last_reads(clients, periods)
-        reads = [awaited.describe(read, is_first=not periods and read is last_reads[-1]) for read in last_reads]
+        reads = [awaited.describe(read, is_first=not periods and read is _asserted(last_reads)) for read in last_reads]
         names = {name for wait in (*described, *reads) for name in wait.names}
         findings = [finding for index in indexes for find in _FINDERS for finding in find(index)]
         findings = [finding for finding in findings if not any(_is_read_of(period, finding) for period in periods)]
@@ -111,6 +117,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
             Topic(_WAITS, [wait.fact for wait in described], len(described)),
             Topic(_LAST_READS, [read.fact for read in reads], len(reads)),
             Topic(_LACKING, lacking_apis.find(sections), 1),
+            Topic(_GATED, gated := writes.dropped_by_gates(indexes), len(gated)),
             *_ranked(findings, periods, names),
         ]
     omissions = [f"other waits ({len(all_periods) - len(periods):,})"] if len(all_periods) > len(periods) else []
@@ -158,8 +165,14 @@ def _last_reads(clients: Sequence[waits.Clients], periods: Sequence[Period]) -> 
         return []  # No test runs under explore, and its own reads only clean up.
     end = max(period.end for period in periods)
     awaited_ids = {period.target.object_id for period in periods}
-    later = (read for read in reads[-1:] if read.end > end and read.target.object_id not in awaited_ids)
-    return [read for read in later if read.source.section.failure and len(periods) < waits.MAX_SHOWN]
+    later = [read for read in reads if read.end > end and read.source.section.failure]
+    last = [_asserted(later)] if later and len(periods) < waits.MAX_SHOWN else []
+    return [read for read in last if read.target.object_id not in awaited_ids]
+
+
+def _asserted(reads: Sequence[Period]) -> Period:
+    """Return the last of some reads, unless its client went on to delete the object, and there is another one."""
+    return next((read for read in reversed(reads) if not read.precedes_deletion), reads[-1])
 
 
 def _is_read_of(period: Period, finding: Finding) -> bool:
@@ -206,8 +219,14 @@ def _ranked(findings: Sequence[Finding], periods: Sequence[Period], names: set[N
     shown = _number_shown([rank for rank, _, _ in placed], has_waits=bool(periods))
     yield Topic(_FACTS, [_fact(group) for _, _, group in placed], shown)
     # A test's cleanup leaves dependents behind. That explains no wait for another object.
-    assumed.sort(key=lambda group: group[0].cause == NO_COLLECTOR)
-    yield Topic(_NOT_SIMULATED, [Fact(group[0].describe(group), group[0].line) for group in assumed], 1)
+    assumed.sort(key=lambda group: (group[0].subject not in concerned, group[0].cause == NO_COLLECTOR))
+    yield Topic(_NOT_SIMULATED, list(map(_not_simulated, assumed)), len(assumed))
+
+
+def _not_simulated(findings: Sequence[Finding]) -> Fact:
+    text = findings[0].describe(findings)
+    message = text.removeprefix(f"{subjects(findings)}: ")
+    return Fact(text, findings[0].line, brief=_DETAIL.split(message, maxsplit=1)[0])
 
 
 def _number_shown(ranks: Sequence[_Rank], *, has_waits: bool) -> int:
@@ -236,19 +255,34 @@ def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
             for fact in topic.facts:
                 lines += [f"  {fact.text}", *(f"    {text}" for text in fact.details)]
         elif topic.heading == _FACTS:
-            # The caller's title, this heading, what is not simulated and the omissions each need a line.
-            max_lines = max(MAX_LINES - 4 - len(lines) - len(footer), 0)
+            # The caller's title, this heading and the omissions each need a line.
+            later = sum(len(_packed(other)) for other in summary.topics if other.heading == _NOT_SIMULATED)
+            max_lines = max(MAX_LINES - 3 - later - len(lines) - len(footer), 0)
             shown = topic.facts[: min(topic.shown, max_lines)]
             if shown:
                 lines += [f"{topic.heading}:", *_with_output(shown, max_lines - len(shown))]
             if len(shown) < len(topic.facts):
                 omissions.append(f"other facts, which the trace has ({len(topic.facts) - len(shown):,})")
         else:
-            others = f" (1 of {len(topic.facts):,})" if len(topic.facts) > 1 else ""
-            lines.append(f"{topic.heading}{others}: {topic.facts[0].text}")
+            lines += _packed(topic)
     if omissions := [*omissions, *summary.omissions]:
         lines.append(f"Left out: {'; '.join(omissions)}.")
     return [*map(_fitted, lines), *map(escaping.terminal, footer)]
+
+
+def _packed(topic: Topic) -> list[str]:
+    """Return all facts of a topic in as few lines as possible. Only the first keeps its details."""
+    first, *others = topic.facts
+    lines = [f"{topic.heading}: {first.text}"]
+    for position, text in enumerate(dict.fromkeys(fact.brief or fact.text for fact in others)):
+        separator = "; " if position else ". Also: "
+        if len(lines[-1]) + len(separator) + len(text) <= MAX_LINE_LENGTH:
+            lines[-1] += separator + text
+        elif len(lines) < _MAX_PACKED_LINES:
+            lines.append(f"  Also: {text}")
+        else:
+            return [*lines[:-1], f"{lines[-1]}; and more, which the trace has"]
+    return lines
 
 
 def _with_output(facts: Sequence[Fact], max_lines: int) -> Iterator[str]:

@@ -63,6 +63,11 @@ class Period(NamedTuple):
         return isinstance(self.target, Wait) and self.target.failed
 
     @property
+    def precedes_deletion(self) -> bool:
+        """Whether the next change of the object is its deletion by the same client, as when a test cleans up."""
+        return _is_deletion_by(self.next_change, self.target)
+
+    @property
     def has_failed_read(self) -> bool:
         """Whether the last read was rejected, as it is for an object that does not exist."""
         return isinstance(self.target, Request) and self.target.code >= 400
@@ -76,6 +81,10 @@ def find(section: Section) -> list[Period]:
 def is_edit_by(change: ChangeLine, client: Request | Delivery | Wait) -> bool:
     """Return whether a change is a write by the client of another line, other than one of the status."""
     return change.subresource != "status" and is_same_client(change, client)
+
+
+def _is_deletion_by(change: ChangeLine | None, read: Request | Delivery | Wait) -> bool:
+    return change is not None and change.verb == "delete" and is_same_client(change, read)
 
 
 def is_same_client(first: Line, second: Line) -> bool:
@@ -134,13 +143,33 @@ class Clients:
         by_client = {_client_of(read): read for read in (*found, *later)}
         by_rank = sorted(by_client.values(), key=lambda read: (_client_of(read)[1] == Origin.TEST, read.time))
         found = sorted(by_rank[-MAX_SHOWN:], key=TIME)
-        distinct = {read.object_id: read for read in found if read.name or read is found[-1]}
+        asserted = self._before_cleanup(found[-1]) if found else None
+        found = [asserted, *found[1 - MAX_SHOWN :]] if asserted else found
+        distinct = {read.object_id: read for read in found if read.name or read is found[-1] or read is asserted}
         return [
             Period(self._index, read, read.time, read.time, 1, self._index.next_change(read.object_id, read.time))
             for read in distinct.values()
             # A controller looks for objects before it creates them, and a fact has each 404.
             if not (isinstance(read, Request) and read.code >= 400 and _client_of(read) in self._controllers)
         ]
+
+    def _before_cleanup(self, last: Request | Wait) -> Request | None:
+        """Return a client's last read before its cleanup, if its ``last`` read is part of one.
+
+        A cleanup reads an object once, deletes it, and may read it until it is gone. The failed assertion is earlier.
+        """
+        own = (read for reads in self._series if is_same_client(reads[0], last) for read in reads)
+        looked_up = set()
+        for position, read in enumerate(sorted(own, key=TIME, reverse=True)):
+            earlier = _between(self._index.histories.get(read.object_id, []), 0, read.time)
+            ends = [change for change in earlier if change.verb in ("create", "delete")]
+            if ends and _is_deletion_by(ends[-1], read):
+                continue
+            following = self._index.next_change(read.object_id, read.time)
+            if read.object_id in looked_up or not _is_deletion_by(following, read):
+                return read if position else None
+            looked_up.add(read.object_id)
+        return None
 
     def _is_of_controller(self, watch: Delivery) -> bool:
         """Return whether a watch of one object may be a controller's, such as that of its configuration.

@@ -13,6 +13,7 @@ from crdkit.apiserver.trace.lines import ChangeLine, Request
 from crdkit.testing.traces import fields
 from crdkit.testing.traces.facts import (
     TEXT_LENGTH,
+    Fact,
     Finding,
     action_of,
     describe_requests,
@@ -60,6 +61,18 @@ def _losses(request: Request) -> Iterator[str]:
         yield f"ignored {listed(request.ignored)}, which /{request.subresource} does not write"
     elif request.ignored:
         yield f"ignored {listed(request.ignored)}, which only /status writes"
+
+
+def dropped_by_gates(indexes: Sequence[Index]) -> list[Fact]:
+    """Return a fact for each field of a kind that was dropped because its feature gate is off."""
+    found = {
+        (request.resource, field): Fact(f"{index.name_of(request).kind} {field}", request)
+        for index in indexes
+        for request in index.requests
+        if request.code < 400 and not request.is_by_server
+        for field in request.dropped_by_gates
+    }
+    return list(found.values())
 
 
 def _describe_requests(text: str, findings: Sequence[Finding]) -> str:

@@ -368,6 +368,16 @@ def test_cause_and_remedy(impatient: Server, container: Object, spec: Object, pa
     assert [part for part in parts if part not in message] == [], message
 
 
+def test_a_simulated_job_is_named_if_a_secret_is_missing(impatient: Server) -> None:
+    spec = {"restartPolicy": "Never", "containers": [{"name": "a", "image": "certgen"}]}
+    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "hook"}, "spec": {"template": {"spec": spec}}}
+    impatient.apply(job)
+    impatient.wait_for("Job", "hook", "Complete")
+    impatient.delete("Job", "hook")
+    message = failure(impatient, [workload("app", shell(FOREVER, envFrom=[{"secretRef": {"name": "a"}}]))])
+    assert "The command of Job hook did not run" in message
+
+
 def test_rejected_pod_causes_a_warning(own_server: Server) -> None:
     own_server.apply(pod(shell(FOREVER), nodeName="crdkit", nodeSelector={"a": "b"}))
     own_server.checkpoint()

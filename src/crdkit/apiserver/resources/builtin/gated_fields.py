@@ -8,6 +8,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.types import json_fields, split_container
+from crdkit.apiserver.trace.decisions import note_dropped_by_gate
 
 _RECURSIVE_TYPES: Final = ("apiextensions.v1.JSONSchemaProps", "authorization.v1.ConditionsAwareDecision")
 
@@ -28,22 +29,26 @@ def drop_disabled_fields(type_name: str, new: JsonObject, old: JsonObject | None
     """
     branches = _branches(type_name, kube)
     if found := list(_disabled(new, branches)):
-        in_use = {branch.disabled_by for _, branch in _disabled(old or {}, branches)}
-        for parent, branch in found:
+        in_use = {branch.disabled_by for _, branch, _ in _disabled(old or {}, branches)}
+        for parent, branch, path in found:
             if branch.disabled_by not in in_use:
                 parent.pop(branch.name, None)
+                note_dropped_by_gate(path, branch.disabled_by)
 
 
-def _disabled(obj: JsonObject, branches: Sequence[_Branch]) -> Iterator[tuple[JsonObject, _Branch]]:
-    """Yield each disabled field that is set in or below ``obj``, with the object that holds it."""
+def _disabled(
+    obj: JsonObject, branches: Sequence[_Branch], prefix: str = ""
+) -> Iterator[tuple[JsonObject, _Branch, str]]:
+    """Yield each disabled field that is set in or below ``obj``, with the object that holds it and its path."""
     for branch in branches:
         if (value := obj.get(branch.name)) is None:
             continue
         if branch.disabled_by:
-            yield obj, branch
+            yield obj, branch, prefix + branch.name
         if branch.children:
+            below = f"{prefix}{branch.name}{'[*]' if branch.container else ''}."
             for child in value if branch.container == "[]" else value.values() if branch.container else (value,):
-                yield from _disabled(child, branch.children)
+                yield from _disabled(child, branch.children, below)
 
 
 @cache

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.conditions import is_true
+from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import EVENT
 from crdkit.simulation.kubelet.containers import Container, containers_of
@@ -133,14 +134,22 @@ def _waiting_problems(kubelet: ProgramKubelet, pod: JsonObject, container: Conta
     if container.state.has_run and not kubelet.program_for(pod, container.spec):
         return  # A rule makes this simulated container fail.
     if message := kubelet.waiting_message(pod, container):
-        remedy = _NAME_REMEDY if container.state.details.get("reason") == "InvalidImageName" else _MANIFEST_REMEDY
-        yield Problem(paragraph(f"{title}: {message}", [remedy]), _wait_for_others(kubelet))
+        is_misnamed = container.state.details.get("reason") == "InvalidImageName"
+        remedies = [_NAME_REMEDY] if is_misnamed else [_MANIFEST_REMEDY, *_skipped_job_remedies(kubelet)]
+        yield Problem(paragraph(f"{title}: {message}", remedies), _wait_for_others(kubelet))
     elif kubelet.key_of(pod) not in kubelet.sandboxes.waiting:
         if kubelet.program_for(pod, container.spec):
             yield Problem(paragraph(title, ["Check that its Node is ready."]), MEDIUM_WAIT)
     elif pod["spec"]["restartPolicy"] == "Always":  # The pods of a Job take turns.
         remedy = "Use fewer replicas, or let --exec match fewer images."
         yield Problem(paragraph(f"{title}: at most {MAX_PROGRAMS} programs run at a time", [remedy]), MEDIUM_WAIT)
+
+
+def _skipped_job_remedies(kubelet: ProgramKubelet) -> list[str]:
+    """Return the hint that a simulated Job, such as a chart's hook that generates a certificate, has not run."""
+    if not (skipped := kubelet.skipped_commands()):
+        return []
+    return [f"The command of {abbreviate(skipped)} did not run. If that creates it, give its image an --exec."]
 
 
 def _exit_problems(

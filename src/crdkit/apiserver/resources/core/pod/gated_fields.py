@@ -8,6 +8,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.resources.core.pod.compute import is_sidecar
 from crdkit.apiserver.resources.core.pod.traversal import all_containers
+from crdkit.apiserver.trace.decisions import note_dropped_by_gate
 
 NETWORK_GATE: Final = "NetworkIsolatedPods"
 
@@ -20,7 +21,9 @@ def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersi
     if not kube.has(Feature.IMAGE_VOLUMES) and (images := _image_volumes(spec)) and not _image_volumes(old):
         _drop_named([spec], "volumes", images)
         _drop_named(all_containers(spec), "volumeMounts", images)
+        note_dropped_by_gate("volumes[*].image", "ImageVolume")
     if (stopped := _with_stop_signal(spec)) and not (kube.has(Feature.STOP_SIGNALS) or _with_stop_signal(old)):
+        note_dropped_by_gate("lifecycle.stopSignal", "ContainerStopSignals")
         for container in stopped:
             del container["lifecycle"]["stopSignal"]
             if not container["lifecycle"]:
@@ -31,6 +34,7 @@ def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersi
     if drops_policies and not _with_restart_policy(old):
         for container in _with_restart_policy(spec):
             del container["restartPolicy"]
+            note_dropped_by_gate("containers[*].restartPolicy", "ContainerRestartRules")
 
 
 def _image_volumes(spec: JsonObject) -> set[str]:
