@@ -62,8 +62,9 @@ class LeaseCandidateStrategy(BuiltinStrategy):
     table_columns = (
         NAME_COLUMN,
         column("LeaseName", "The lease that the candidate contends for.", string_field("spec.leaseName")),
-        column("BinaryVersion", "The version of the candidate's program.", string_field("spec.binaryVersion")),
-        column("EmulationVersion", "The version that it emulates.", string_field("spec.emulationVersion")),
+        # kube-apiserver has no descriptions for these two.
+        column("BinaryVersion", "", string_field("spec.binaryVersion")),
+        column("EmulationVersion", "", string_field("spec.emulationVersion")),
         AGE_COLUMN,
     )
 
