@@ -32,7 +32,7 @@ def run_on_real_servers(release: str, cases: Sequence[Case], settle: float) -> d
 def run_on_stand_ins(release: str, cases: Sequence[Case]) -> dict[Case, list[Result]]:
     """Run each case on a new stand-in for that release's kube-apiserver."""
     with tempfile.TemporaryDirectory() as directory:
-        Assets(release).write(Path(directory))
+        Assets(release, ["--no-controllers"]).write(Path(directory))
         return _run_all(cases, Path(directory, "kube-apiserver"), Path(directory, "etcd"), settle=0)
 
 

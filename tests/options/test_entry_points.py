@@ -29,14 +29,17 @@ TEXTS = {
     "IMAGE[#CONTAINER]=COMMAND": "app=sh",
     "[NAME:PORT=]HOST:PORT": "localhost:80",
     "NAME.NAMESPACE=HOST:PORT": "a.b=localhost:80",
-    "DURATION": "77s",
+    "DURATION": "77m",
     "CIDR[,CIDR]": "10.7.0.0/16",
     "IP": "192.0.2.7",
     "ADDRESS": "192.0.2.7",
     "TYPE": "none",
     "FIRST-LAST": "7-77",
     "NAME,...": "LimitRanger",
-    "MODE": "AlwaysAllow",
+    "MODE,...": "AlwaysAllow",
+    "API_VERSION": "v1",
+    "CLAIM=VALUE": "a=b",
+    "URL": "https://127.0.0.1:1",
 }
 """A value for each placeholder for which a number will not do."""
 CONTENTS = {
@@ -230,7 +233,7 @@ def test_run_serves_the_console() -> None:
         ({"host": "example.com"}, TypeError, "unexpected keyword argument 'host'"),
         ({"event_ttl": "1h"}, TypeError, "event_ttl must be int or float"),
         ({"api_audiences": "a"}, TypeError, "api_audiences must be a sequence of str"),
-        ({"authorization_mode": "rbac"}, ValueError, "is not one of RBAC, AlwaysAllow"),
+        ({"authorization_mode": "rbac"}, ValueError, "is not one of AlwaysAllow, AlwaysDeny"),
         ({"service_node_port_range": "9-1"}, ValueError, "service_node_port_range: expected a port range"),
         ({"service_resolver": {"a": "b"}}, ValueError, "is not of the form"),
         ({"tls": False, "client_ca_file": "ca.crt"}, ValueError, "client_ca_file needs TLS"),

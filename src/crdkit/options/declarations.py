@@ -300,16 +300,16 @@ class ServerOptions(TypedDict, total=False):
     authentication_token_webhook_cache_ttl: Annotated[
         Duration, _auth("How long to reuse a response of that webhook.", default="2m")
     ]
-    oidc_issuer_url: Annotated[syntax.Text, _oidc("URL of an OpenID issuer whose ID tokens are accepted.")]
-    oidc_client_id: Annotated[syntax.Text, _oidc("Audience that those tokens must have.")]
+    oidc_issuer_url: Annotated[syntax.Url, _oidc("URL of an OpenID issuer whose ID tokens are accepted.")]
+    oidc_client_id: Annotated[syntax.ClientId, _oidc("Audience that those tokens must have.")]
     oidc_ca_file: Annotated[InputFile, _oidc("CA bundle that verifies the issuer.", described_default="the system's")]
-    oidc_username_claim: Annotated[syntax.Text, _oidc("Claim with the user's name.", default="sub")]
+    oidc_username_claim: Annotated[syntax.Claim, _oidc("Claim with the user's name.", default="sub")]
     oidc_username_prefix: Annotated[
-        syntax.Text,
+        syntax.Prefix,
         _oidc("Prefix of the user's name; - for none.", described_default="the issuer's URL and #, but none for email"),
     ]
-    oidc_groups_claim: Annotated[syntax.Text, _oidc("Claim with the user's groups.")]
-    oidc_groups_prefix: Annotated[syntax.Text, _oidc("Prefix of each group.")]
+    oidc_groups_claim: Annotated[syntax.Claim, _oidc("Claim with the user's groups.")]
+    oidc_groups_prefix: Annotated[syntax.Prefix, _oidc("Prefix of each group.")]
     oidc_required_claim: Annotated[syntax.Claims, _oidc("Value that a claim must have. Repeatable.")]
     oidc_signing_algs: Annotated[Names, _oidc("Accepted signing algorithms.", described_default="RS256")]
 

@@ -200,6 +200,7 @@ class Feature(enum.Enum):
     SCHEDULER_HIDES_TAINTS = "1.34.2", "The message about an unschedulable pod does not name the untolerated taints."
 
     # Workloads and autoscalers
+    COMPOSITE_GROUP_PROTECTION = "1.38", "A CompositePodGroup gets a protection finalizer, as a PodGroup does."
     POD_GROUP_POLICY_RULES = "1.38", "The policies of pod groups and their templates must agree, and nest 5 deep."
     STATEFUL_SET_VALIDATES_TEMPLATES = "1.34", "The pod spec and claim templates of a StatefulSet are validated."
     ON_DELETE_UPDATE_COMPLETES = "1.37", "A StatefulSet's currentRevision advances with the OnDelete strategy too."
@@ -347,7 +348,8 @@ IMPLEMENTED_GATES: Final = frozenset((
     "DRADeviceTaintRules", "DRAFractionalCapacityRange", "MaxUnavailableStatefulSet", "VolumeAttributesClass",
     "AtomicWriteVolumeUserFields", "DRAListTypeAttributes", "DRAOptionalNodeOperations", "EmptyDirVolumeMode",
     "GRPCContainerProbeTLS", "InPlacePodVerticalScalingSchedulerPreemption", "ClusterTrustBundle",
-    "ClusterTrustBundleProjection", "PodCertificateRequest",
+    "ClusterTrustBundleProjection", "PodCertificateRequest", "GenericWorkload", "CompositePodGroup",
+    "PodGroupPreemptionPolicy", "TopologyAwareWorkloadScheduling",
 ))  # fmt: skip
 """The gates that act as in kube-apiserver. Any other only keeps or drops fields, with a warning unless it is inert."""
 

@@ -63,7 +63,8 @@ def check_role(needs: Needs, user: str) -> RoleCheck:
         granting = [held for held in use.held if covers(held.rule, use.need.permission)]
         for uses in [served.setdefault(held, {}) for held in granting] or [missing]:
             uses.setdefault(use.need.permission, use)
-    used, unused = [], []
+    used: list[Permission] = []
+    unused: list[Permission] = []
     for held in sorted(held for held in needs.held[user] if not held.is_default):
         uses = served.get(held, {})
         for granted in expand(held.rule):

@@ -102,7 +102,8 @@ def resolve_selector(selector: str) -> str:
         return f"{major}.{int(minor) - 1}" if int(minor) > 0 else str(SUPPORTED[-1])
     if patch is None:
         return minor_release
-    if operator == "~" and not _parse_quietly(f"{minor_release}.{patch}").in_place_of:
+    newest = _parse_quietly(minor_release)
+    if operator == "~" and not newest.in_place_of and int(patch) <= newest.patch:
         return minor_release
     return f"{minor_release}.{patch}"
 

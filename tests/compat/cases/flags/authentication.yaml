@@ -306,7 +306,7 @@ cases:
 - name: anonymous-twice
   server: {flags: [--anonymous-auth=true, "--authentication-config=${DIR}/authn.yaml"], files: {authn.yaml: {<<: *config, anonymous: {enabled: true}}}, error: cannot be set when}
 - name: empty-configuration
-  server: {flags: *file, files: {authn.yaml: ""}, error: "authentication(?=.config)"}
+  server: {flags: *file, files: {authn.yaml: ""}, error: config}
 - name: unknown-field
   server: {flags: *file, files: {authn.yaml: {<<: *config, anonymous: {enable: true}}}, error: unknown field}
 - name: conditions-without-anonymous

@@ -15,6 +15,7 @@ from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.options.declarations import Options
 from crdkit.options.values import reading_option
 
+_POD_GROUPS: Final = ("podgroups.scheduling.k8s.io", "compositepodgroups.scheduling.k8s.io")
 PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "namespace_lifecycle:NamespaceLifecycle": ("*",),
     "limit_ranger:LimitRanger": ("pods", "pods/resize", "persistentvolumeclaims"),
@@ -32,7 +33,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
         *("daemonsets.apps", "deployments.apps", "replicasets.apps", "statefulsets.apps"),
         *("cronjobs.batch", "jobs.batch"),
     ),
-    "priority:Priority": ("pods", "priorityclasses.scheduling.k8s.io"),
+    "priority:Priority": ("pods", "priorityclasses.scheduling.k8s.io", *_POD_GROUPS),
     "nodes:DefaultTolerationSeconds": ("pods",),
     "default_classes:DefaultStorageClass": ("persistentvolumeclaims",),
     "volumes:StorageObjectInUseProtection": (
@@ -40,7 +41,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
         "persistentvolumeclaims",
         "volumeattributesclasses.storage.k8s.io",
     ),
-    "volumes:PodGroupProtection": ("podgroups.scheduling.k8s.io", "compositepodgroups.scheduling.k8s.io"),
+    "volumes:PodGroupProtection": _POD_GROUPS,
     "owner_references:OwnerReferencesPermissionEnforcement": ("*",),
     "volumes:PersistentVolumeClaimResize": ("persistentvolumeclaims",),
     "runtime_class:RuntimeClass": ("pods",),

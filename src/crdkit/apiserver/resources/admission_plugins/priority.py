@@ -1,10 +1,12 @@
-"""The Priority admission plugin, which sets a pod's priority from its PriorityClass."""
+"""The Priority admission plugin, which sets the priority of a pod or a pod group from its PriorityClass."""
 
 from typing import Final, override
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.kinds import find_kind
 from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import WriteContext
@@ -18,14 +20,28 @@ _COMPUTED_FIELDS: Final = (
     ("preemptionPolicy", "preemptionPolicy", "string value of PreemptionPolicy"),
 )
 """A field of a pod, the field of its class that determines it, and its name in errors."""
+_SUBJECTS: Final = {"Pod": "pod", "PodGroup": "pod group", "CompositePodGroup": "composite pod group"}
+
+
+def _mismatch(subject: str, field: str, description: str, sent: object, computed: object) -> str:
+    if field == "priority" and subject != "pod":
+        return (
+            f"priority set in the {subject} ({sent}) must match the priority computed ({computed}) "
+            "based on the priority class set in the spec"
+        )
+    return (
+        f"the {description} ({sent}) must not be provided in {subject} spec; "
+        f"priority admission controller computed {computed} from the given PriorityClass name"
+    )
 
 
 class Priority(AdmissionPlugin):
-    """Resolves the PriorityClass of new pods, and allows only one default class."""
+    """Resolves the PriorityClass of new pods and pod groups, and allows only one default class."""
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        if ctx.info.kind != "Pod":
+        subject, kube = _SUBJECTS.get(ctx.info.kind), ctx.info.kube
+        if subject is None or (old is not None and subject != "pod"):
             return
         spec = new["spec"]
         if old is not None:
@@ -37,13 +53,11 @@ class Priority(AdmissionPlugin):
         elif priority_class := await self._default_class():
             spec["priorityClassName"] = priority_class["metadata"]["name"]
         computed = _NO_CLASS | (priority_class or {})
-        for field, source, description in _COMPUTED_FIELDS:
+        groups_preempt = kube.has(Feature.POD_GROUP_POLICY_RULES) or is_enabled("PodGroupPreemptionPolicy", kube)
+        fields = _COMPUTED_FIELDS if subject == "pod" or groups_preempt else _COMPUTED_FIELDS[:1]
+        for field, source, description in fields:
             if spec.setdefault(field, computed[source]) != computed[source]:
-                detail = (
-                    f"the {description} ({spec[field]}) must not be provided in pod spec; "
-                    f"priority admission controller computed {computed[source]} from the given PriorityClass name"
-                )
-                raise rejection(ctx, new, detail)
+                raise rejection(ctx, new, _mismatch(subject, field, description, spec[field], computed[source]))
 
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:

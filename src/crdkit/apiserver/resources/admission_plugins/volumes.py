@@ -2,8 +2,10 @@
 
 from typing import Final, override
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import forbidden
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
 from crdkit.apimachinery.scheme.kinds import find_kind
 from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import WriteContext
@@ -26,6 +28,9 @@ class StorageObjectInUseProtection(AdmissionPlugin):
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        kind, kube = ctx.info.kind, ctx.info.kube
+        if kind in known_gates(kube) and not is_enabled(kind, kube):  # VolumeAttributesClass has such a gate.
+            return
         finalizer, finalizers = PROTECTION_FINALIZERS[ctx.info.kind], new["metadata"].get("finalizers") or []
         if old is None and finalizer not in finalizers:
             new["metadata"]["finalizers"] = [*finalizers, finalizer]
@@ -33,6 +38,11 @@ class StorageObjectInUseProtection(AdmissionPlugin):
 
 class PodGroupProtection(StorageObjectInUseProtection):
     """Does the same for new pod groups."""
+
+    @override
+    async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if ctx.info.kind == "PodGroup" or ctx.info.kube.has(Feature.COMPOSITE_GROUP_PROTECTION):
+            await super().mutate(ctx, new, old)
 
 
 class PersistentVolumeClaimResize(AdmissionPlugin):
