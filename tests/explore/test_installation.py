@@ -1,5 +1,6 @@
 """How ``crdkit explore`` finds the samples, and installs them and the operator."""
 
+import subprocess
 import sys
 import threading
 import time
@@ -174,3 +175,45 @@ def test_an_operator_that_is_still_starting_is_not_at_rest() -> None:
     with new_run(files([CRD], [CART]), "sleep 600") as run:
         run.operator.start(run.cluster.release)
         assert [run.poll().is_active for _ in range(3)] == [True] * 3
+
+
+def passes_after(seconds: int) -> Manifest:
+    return {"exec": {"command": ["true"]}, "initialDelaySeconds": seconds}
+
+
+@pytest.mark.parametrize(
+    "spec",
+    [
+        {"containers": [shell("sleep 600", readinessProbe=passes_after(2))]},
+        {"containers": [shell("sleep 600", startupProbe=passes_after(2))]},
+        {"containers": [shell("sleep 600", lifecycle={"postStart": {"sleep": {"seconds": 2}}})]},
+        {"initContainers": [shell("sleep 2", "first")]},
+    ],
+    ids=["readiness", "startup", "postStart", "init"],
+)
+def test_a_step_lasts_until_a_starting_pod_is_ready(spec: Manifest) -> None:
+    with new_run(files([CRD], [CART])) as run:
+        run.server.apply(workload("web", shell("sleep 600"), **spec))
+        run.settle(run.setup.timing.quiet)
+        assert run.server.get("Deployment", "web")["status"].get("readyReplicas") == 1
+
+
+def test_a_step_lasts_until_the_program_of_a_job_has_finished() -> None:
+    template = {"spec": {"containers": [shell("sleep 2")], "restartPolicy": "Never"}}
+    with new_run(files([CRD], [CART])) as run:
+        run.server.apply(
+            {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "a"}, "spec": {"template": template}}
+        )
+        run.settle(run.setup.timing.quiet)
+        assert run.server.get("Job", "a")["status"].get("succeeded") == 1
+
+
+def test_the_reference_names_a_pod_that_never_becomes_ready() -> None:
+    web = workload("web", shell("sleep 600", readinessProbe={"tcpSocket": {"port": 8080}}))
+    require_user_namespaces()
+    paths = files([CRD, ADMINISTRATOR, workload("manager", shell(WATCH))], [CART, web])
+    options = ["--only=reference", "--recovery-timeout=1s", "--exec=shell:*=sh -c"]
+    result = subprocess.run(
+        [sys.executable, "-m", "crdkit", "explore", *paths, *options], capture_output=True, text=True, check=False
+    )
+    assert "not ready: Pod default/web-" in result.stdout + result.stderr

@@ -127,6 +127,7 @@ class Monitor:
 class _PodPrograms(Restartable):
     def __init__(self, backend: Backend, kubelet: ProgramKubelet) -> None:
         self._call = backend.call
+        self._kubelet = kubelet
         self._queue = kubelet.queue
         self._restarts = kubelet.restarts
         self._sandboxes = kubelet.sandboxes
@@ -148,6 +149,12 @@ class _PodPrograms(Restartable):
             return b"".join(entry.text for log in self._logs for entry in next(log))
 
         return self._call(read)
+
+    @override
+    def has_starting_pod(self, patience: float) -> bool:
+        from crdkit.simulation.programs.startup import problems  # noqa: PLC0415 (only servers with programs need it)
+
+        return self._call(problems.has_starting_pod, self._kubelet, patience)
 
     @override
     def skip_grace_periods(self) -> bool:

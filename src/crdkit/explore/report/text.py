@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.shortening import abbreviate, cut, shortened
-from crdkit.checkers.manifests.parse.identity import ObjectKey
+from crdkit.checkers.manifests.parse.identity import ObjectKey, group_kind
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import counted
@@ -18,11 +18,14 @@ from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGr
 from crdkit.explore.report.titles import input_of, title_of
 from crdkit.explore.transcripts import CHECKS
 from crdkit.explore.transcripts.fields import TIME, sorted_fields, without_times
-from crdkit.explore.transcripts.keys import JOB, describe, is_custom, key_of
+from crdkit.explore.transcripts.keys import JOB, POD, describe, is_custom, key_of
 from crdkit.explore.transcripts.output import describe_line, logged_errors
+from crdkit.explore.transcripts.transcript import StepTranscript
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.rules import DifferenceRule
+from crdkit.explore.verdicts.state import Masks
+from crdkit.simulation.objects import is_active, is_ready
 from crdkit.testing.traces import reading
 from crdkit.testing.traces import summary as trace_summary
 
@@ -52,6 +55,7 @@ def describe_reference(reference: Reference) -> str:
         changes = {
             "created": _described(state.keys - before),
             "deleted": _described(deleted),
+            "not ready:": _described(_unready_pods(step)),
             "warning Events:": [cut(event.text) for event in step.events if is_custom(event.key)][:_SHOWN_FIELDS],
             "rejected": sorted(
                 {f"{request.target} ({request.code})" for request in step.requests if request.is_rejected}
@@ -75,6 +79,15 @@ def describe_reference(reference: Reference) -> str:
         lines.append(f"  The operator logged {total}. The most frequent: {describe_line(max(errors, key=len)[-1])}")
     lines += [f"  Not simulated: {gap}" for gap in transcript.gaps]
     return _joined(lines)
+
+
+def _unready_pods(step: StepTranscript) -> set[ObjectKey]:
+    """Return the pods that a step has stopped waiting for. What the operator does once they are ready is missing."""
+    return {
+        Masks().stable_key(obj)
+        for obj in step.snapshot.objects
+        if group_kind(obj) == POD and is_active(obj) and not is_ready(obj) and key_of(obj) not in step.snapshot.scripted
+    }
 
 
 def _varying_fields(reference: Reference) -> dict[str, list[str]]:

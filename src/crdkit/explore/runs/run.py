@@ -1,5 +1,6 @@
 """`Run`, one start of the operator on a clean cluster."""
 
+import math
 import os
 import time
 import zlib
@@ -27,6 +28,8 @@ _POLL_SECONDS: Final = 0.125
 """The usual pause between two looks at the operator. It is a quarter of the default quiet period."""
 _LOOP_PAUSE_SECONDS: Final = 2.0
 """An object that has changed within this time may still be in a loop."""
+_POD_SECONDS: Final = 20.0
+"""How long a pod may start beyond its declared delays, unless the recovery timeout is shorter. Some never get ready."""
 _IDLE_CPU_SHARE: Final = 0.04
 """The share of a quiet period for which an idle operator may use the CPU, for example to renew its Lease."""
 
@@ -117,7 +120,7 @@ class Run:
         Idle means that nothing is written, and that the operator uses next to no CPU time. An operator that polls or
         computes all the time is never idle, so the wait also ends once the objects have stayed the same for
         `Timing.busy`. If the objects never stop changing, it ends after a time limit. `is_idle` and `is_settled` say
-        which happened.
+        which happened. A pod that is still starting prolongs the wait, since the operator may be waiting for it.
 
         If a lagging watch keeps the objects changing, the lag is ended. An operator that stamps its status then sees a
         new second in each pass, as the Llama Stack operator does, which is no loop of its own.
@@ -134,6 +137,7 @@ class Run:
         began = time.monotonic()
         last_activity = began
         last_change = began
+        last_pod_start = -math.inf
         cpu_seconds: float | None = None
         while True:
             activity = self.poll(max(_POLL_SECONDS, quiet / 8))
@@ -158,7 +162,10 @@ class Run:
                 last_change = now
             self.is_idle = now - last_activity >= quiet
             self.is_settled = self.is_idle or now - last_change >= timing.busy
-            if self.is_settled or now - began > max(_STEP_SECONDS, timing.recovery) + timing.busy:
+            if self.operator.programs.has_starting_pod(min(_POD_SECONDS, timing.recovery)):
+                last_pod_start = now
+            is_over = self.is_settled and now - last_pod_start >= quiet
+            if is_over or now - began > max(_STEP_SECONDS, timing.recovery) + timing.busy:
                 return
 
     def recording(self) -> Recording:

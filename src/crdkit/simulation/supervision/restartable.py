@@ -59,6 +59,10 @@ class Restartable(ABC):
     def process_ids(self) -> list[int]:
         """Return the root of the process tree of each running program. Any thread may call this."""
 
+    def has_starting_pod(self, patience: float) -> bool:
+        """Return whether a pod's program is starting, and is less than ``patience`` seconds late."""
+        return False
+
     def skip_grace_periods(self) -> bool:
         """Kill the programs that have been asked to stop, and return whether there were any."""
         return False

@@ -81,6 +81,25 @@ def start_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
                 yield from _waiting_problems(kubelet, pod, container)
 
 
+def has_starting_pod(kubelet: ProgramKubelet, patience: float) -> bool:
+    """Return whether a program has yet to become ready, or as an init container or in a Job, to finish.
+
+    A program gets the delays that its container declares, and then ``patience`` seconds.
+    """
+    now = kubelet.clock.now()
+    for pod in _pods_with_programs(kubelet):
+        is_job = controller_of(pod).get("kind") == JOB.kind
+        for container in containers_of(pod):
+            runs = kubelet.runs_of(pod, container.name)
+            if not (process := runs and runs.running) or process.is_stopping:
+                continue
+            must_finish = container.role == "init" or (is_job and container.role == "regular")
+            is_late = now > process.start_time + _declared_seconds(container.spec) + patience
+            if (must_finish or not process.is_ready) and not is_late:
+                return True
+    return False
+
+
 def _pods_with_programs(kubelet: ProgramKubelet) -> Iterator[JsonObject]:
     for pod in kubelet.objects.all():
         if is_active(pod) and kubelet.program_containers(pod) and not kubelet.is_held(pod):
