@@ -75,6 +75,13 @@ GROUPS: Final = (
         tests="tests/docs/test_examples.py::test_page tests/docs/test_quick_starts.py",
     ),
     Group(
+        "macos",
+        "system/ isolation/ simulation/programs/ simulation/supervision/ checkers/sandbox/ cli/ testing/plugin/ "
+        "apiserver/directories.py",
+        "examples/shirt-operator/ tests/support/macos/ tests/support/reader.py tests/support/terminal.py",
+        tests="tests/docs/test_macos.py",
+    ),
+    Group(
         "benchmarks",
         "",
         "benchmarks/",

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -10,8 +11,9 @@ import psutil
 import pytest
 
 from scripts.support.waiting import TIMEOUT, wait_until
+from tests.support import macos
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="simulates other systems on Linux")]
+pytestmark = [pytest.mark.slow, macos.needs_linux]
 
 # The modules that look at sys.platform when they are imported get the real one.
 PRELUDE = """
@@ -33,13 +35,26 @@ for name in ("crdkit.cli.commands", "crdkit.explore", "crdkit.simulation"):
         if not module.name.startswith(tuple(sys.argv[1:])):
             importlib.import_module(module.name)
 """
+SURVEY = """
+import os, platformdirs, psutil, resource, subprocess, sys, tempfile
+print(platformdirs.user_data_path("crdkit"))
+print(tempfile.gettempdir(), os.path.realpath(tempfile.gettempdir()))
+with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as idle:
+    print(resource.getrlimit(resource.RLIMIT_NOFILE)[0], psutil.Process(idle.pid).status(), flush=True)
+code = "import glob, os, sys; print(sys.platform, os.path.exists('/proc/self'), glob.glob('/proc/*'))"
+subprocess.run([sys.executable, "-I", "-S", "-c", code])
+"""
 MAIN = "from crdkit.cli.main import main; main()"
 AS_ON_WINDOWS = f"{WITHOUT_UNIX}\nsys.platform = 'win32'\nsignal.SIGBREAK = signal.SIGTRAP\n{MAIN}"
-AS_ON_MACOS = f"sys.platform = 'darwin'\ndel ctypes.CDLL, socket.AF_NETLINK, socket.MSG_CMSG_CLOEXEC\n{MAIN}"
 
 
 def run(code: str, *arguments: str) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-c", PRELUDE + code, *arguments]
+    return subprocess.run(command, capture_output=True, text=True, check=False, timeout=2 * TIMEOUT)
+
+
+def run_on_macos(directory: Path, code: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+    command = ["sh", "-c", f'{macos.imitation(directory)}\nexec "$@"', "sh", sys.executable, "-c", code, *arguments]
     return subprocess.run(command, capture_output=True, text=True, check=False, timeout=2 * TIMEOUT)
 
 
@@ -66,15 +81,26 @@ def test_what_windows_lacks_is_one_line(arguments: str, message: str) -> None:
 
 
 def test_programs_run_without_namespaces_on_macos(tmp_path: Path) -> None:
-    container = {"name": "a", "image": "shell", "args": [f"touch {tmp_path}/ran; exec sleep 600"]}
+    container = {"name": "a", "image": "shell", "args": [f"touch {tmp_path}/ran; sleep 600; true"]}
     spec = {"containers": [container], "securityContext": {"runAsUser": 101}}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": spec}
     (tmp_path / "pod.json").write_text(json.dumps(pod))
     script = f"ls {tmp_path}/ran && exit 3"  # Only the summary of a failure says what was not simulated.
-    result = run(AS_ON_MACOS, "run", "--exec=shell=sh -c", f"{tmp_path}/pod.json", "--", "sh", "-c", script)
+    result = run_on_macos(tmp_path, MAIN, "run", "--exec=shell=sh -c", f"{tmp_path}/pod.json", "--", "sh", "-c", script)
     assert result.returncode == 3, result.stderr
     assert "darwin has no namespaces" in result.stderr
     assert result.stderr.count("the program runs as you") == 1
+    assert not re.search("still busy|Docker|Ubuntu", result.stderr)
+
+
+def test_the_imitation_of_macos_reaches_helper_processes(tmp_path: Path) -> None:
+    result = run_on_macos(tmp_path, SURVEY)
+    assert result.stdout.splitlines() == [
+        f"{tmp_path}/Users/ann/Library/Application Support/crdkit",
+        f"{tmp_path}/var/T {tmp_path}/private/var/T",
+        "256 running",
+        "darwin False []",
+    ], result.stderr
 
 
 def test_children_of_a_program_in_a_pod_are_killed_on_macos() -> None:

@@ -1,11 +1,15 @@
 """The choice of the operating system's module, and the operations that can be tried on any system."""
 
+import errno
 import re
 import socket
 import subprocess
 import sys
+from contextlib import nullcontext
 from pathlib import Path
+from unittest.mock import Mock
 
+import psutil
 import pytest
 
 import crdkit
@@ -78,3 +82,40 @@ def test_a_client_is_our_own_only_while_its_socket_is_open(system, family, host)
         assert system.is_own_client(*endpoints)
         client.close()
         assert not system.is_own_client(*endpoints)
+
+
+@pytest.mark.skipif(not SYSTEM.is_unix, reason="needs Unix")
+@pytest.mark.parametrize("error", [RuntimeError("proc_pidinfo syscall failed"), OSError(errno.EIO, "failed")])
+def test_macos_looks_past_a_process_that_psutil_cannot_inspect(monkeypatch, error):
+    odd = Mock(uids=psutil.Process().uids, net_connections=Mock(side_effect=error))
+    monkeypatch.setattr(psutil, "process_iter", lambda: [odd, psutil.Process()])
+    with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
+        assert MacOS().is_own_client(client.getsockname(), server.getsockname())
+
+
+class XnuSocket(socket.socket):
+    """Decides as in_pcbbind of macOS does whether an address is free, and binds nothing."""
+
+    listener = ""
+    has_closed_connection = False
+
+    def bind(self, address):
+        if self.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR):
+            is_taken = address[0] == self.listener
+        else:
+            overlaps = self.listener and (address[0] == self.listener or "0.0.0.0" in (address[0], self.listener))
+            is_taken = overlaps or self.has_closed_connection
+        if is_taken:
+            raise OSError(errno.EADDRINUSE, "Address already in use")
+
+
+@pytest.mark.parametrize("has_closed_connection", [False, True])
+@pytest.mark.parametrize("listener", ["", "0.0.0.0", "127.0.0.1"])
+@pytest.mark.parametrize("host", ["0.0.0.0", "127.0.0.1"])
+def test_macos_binds_a_port_unless_a_server_listens_on_it(monkeypatch, host, listener, has_closed_connection):
+    monkeypatch.setattr(XnuSocket, "listener", listener)
+    monkeypatch.setattr(XnuSocket, "has_closed_connection", has_closed_connection)
+    monkeypatch.setattr(socket, "socket", XnuSocket)
+    monkeypatch.setattr(sockets, "SYSTEM", MacOS())
+    with pytest.raises(OSError, match="in use") if listener else nullcontext():
+        sockets.bind(host, 6443).close()

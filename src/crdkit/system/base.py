@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from types import FrameType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 type SignalHandler = Callable[[int, FrameType | None], None]
 type Endpoint = tuple[str, int]
+type SocketAddress = tuple[Any, ...]
 
 
 class System(ABC):
@@ -42,8 +43,8 @@ class System(ABC):
         """Have the event loop call a function when Ctrl-C or another process asks this one to stop."""
 
     @abstractmethod
-    def set_port_sharing(self, sock: socket) -> None:
-        """Let a socket bind a port that a server has just closed, but not one on which a server listens."""
+    def bind(self, sock: socket, address: SocketAddress) -> None:
+        """Bind a TCP socket, even to a port that a server has just closed. Raises `OSError` if one listens there."""
 
     @abstractmethod
     def raise_descriptor_limit(self) -> float:

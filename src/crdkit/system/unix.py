@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, override
 
 from crdkit.system import streams
-from crdkit.system.base import SignalHandler, System, handling
+from crdkit.system.base import SignalHandler, SocketAddress, System, handling
 
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
@@ -43,8 +43,9 @@ class Unix(System):
             loop.add_signal_handler(signal.SIGHUP, callback)
 
     @override
-    def set_port_sharing(self, sock: socket.socket) -> None:
+    def bind(self, sock: socket.socket, address: SocketAddress) -> None:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        sock.bind(address)
 
     @override
     def raise_descriptor_limit(self) -> float:

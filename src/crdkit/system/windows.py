@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, override
 
-from crdkit.system.base import SignalHandler, System, handling
+from crdkit.system.base import SignalHandler, SocketAddress, System, handling
 
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
@@ -38,9 +38,10 @@ class Windows(System):
             signal.signal(number, lambda *_: loop.call_soon_threadsafe(callback))
 
     @override
-    def set_port_sharing(self, sock: socket.socket) -> None:
+    def bind(self, sock: socket.socket, address: SocketAddress) -> None:
         # SO_REUSEADDR would let two servers bind one port.
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_EXCLUSIVEADDRUSE, 1)  # type: ignore[attr-defined, unused-ignore]
+        sock.bind(address)
 
     @override
     def raise_descriptor_limit(self) -> float:

@@ -17,8 +17,7 @@ def bind(host: str, port: int) -> socket.socket:
     family, kind, protocol, _, address = addresses[0]
     sock = socket.socket(family, kind, protocol)
     try:
-        SYSTEM.set_port_sharing(sock)
-        sock.bind(address)
+        SYSTEM.bind(sock, address)
     except OSError:
         sock.close()
         raise

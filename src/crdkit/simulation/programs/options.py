@@ -19,7 +19,9 @@ from crdkit.system import SYSTEM
 _LIMITATION: Final = (
     "pods get no network and mounts of their own, because user namespaces are unavailable. Each workload runs one "
     "copy on this machine's network, with KUBECONFIG, with mount paths rewritten and without --leader-elect. "
-    "Programs have all of your privileges, cannot reach Services, and run no commands. "
+    "Programs have all of your privileges, cannot reach Services, and run no commands."
+)
+_LINUX_REMEDY: Final = (
     "To get namespaces in Docker, pass "
     "--security-opt seccomp=unconfined --security-opt apparmor=unconfined; on Ubuntu, "
     "run sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
@@ -65,7 +67,8 @@ class Programs:
     def limitation(self) -> str:
         """The warning that pods cannot have namespaces, or an empty string if there is no reason for it."""
         if self.isolation and self.isolation.error:
-            return f"{_LIMITATION} (the error was: {self.isolation.error})"
+            remedy = _LINUX_REMEDY if SYSTEM.has_namespaces else "To get namespaces, run crdkit on Linux"
+            return f"{_LIMITATION} {remedy} (the error was: {self.isolation.error})"
         return ""
 
 

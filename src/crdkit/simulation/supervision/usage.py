@@ -9,6 +9,8 @@ from typing import Final, NamedTuple
 
 import psutil
 
+from crdkit.system.processes import INSPECTION_ERRORS
+
 
 class Usage(NamedTuple):
     """The CPU seconds that some processes have used, and whether one of them has or waits for a CPU or a disk."""
@@ -34,7 +36,7 @@ def _descendants(pids: Iterable[int]) -> list[psutil.Process]:
     while pending:
         for pid in children.pop(pending.pop(), ()):
             pending.append(pid)
-            with suppress(psutil.NoSuchProcess):
+            with suppress(*INSPECTION_ERRORS):
                 processes.append(psutil.Process(pid))
     return processes
 
@@ -46,7 +48,7 @@ def _update_parents() -> None:
         if pid not in running or (parent and parent not in running):
             del _parents[pid]
     for pid in running - _parents.keys():
-        with suppress(psutil.Error):
+        with suppress(*INSPECTION_ERRORS):
             _parents[pid] = psutil.Process(pid).ppid()
 
 
@@ -55,18 +57,20 @@ def measure(pids: Iterable[int]) -> Usage:
     seconds = 0.0
     is_runnable = False
     for process in _descendants(pids):
-        with suppress(psutil.Error), process.oneshot():  # An exit changes the total, so it counts as work.
+        with suppress(*INSPECTION_ERRORS), process.oneshot():  # An exit changes the total, so it counts as work.
             seconds += sum(process.cpu_times()[:4])
-            is_runnable = is_runnable or _is_runnable(process)
+            is_runnable = is_runnable or _is_runnable(process.pid)
     return Usage(seconds, is_runnable)
 
 
-def _is_runnable(process: psutil.Process) -> bool:
-    if process.status() in (psutil.STATUS_RUNNING, psutil.STATUS_DISK_SLEEP):
-        return True
-    # That is the status of the first thread, which in a Go program mostly sleeps. See proc_pid_stat(5).
+def _is_runnable(pid: int) -> bool:
+    """Return whether a thread of a process has or waits for a CPU or a disk. Without /proc, only its CPU time shows.
+
+    psutil's status is of no use. On Linux it is that of the first thread, which in a Go program mostly sleeps, and on
+    macOS it is "running" for nearly every process. See proc_pid_stat(5).
+    """
     with suppress(OSError):
-        for thread in Path(f"/proc/{process.pid}/task").iterdir():
+        for thread in Path(f"/proc/{pid}/task").iterdir():
             if (thread / "stat").read_bytes().rpartition(b") ")[2].startswith((b"R", b"D")):
                 return True
     return False
