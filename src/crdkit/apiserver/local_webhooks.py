@@ -4,15 +4,18 @@
 """
 
 import re
+import shutil
 import ssl
 from dataclasses import replace
+from http import HTTPStatus
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.apiserver.directories import CA_FILE, CERTIFICATE_FILE, WEBHOOK_CERTIFICATES, WEBHOOK_TEMPORARY
 from crdkit.apiserver.http.tls import GeneratedCertificate
-from crdkit.apiserver.webhooks.caller import Caller, CallFailed, CallSkipped, WebhookResponse
+from crdkit.apiserver.webhooks.caller import Caller, CallFailed, CallSkipped, ErrorResponse, WebhookResponse
 from crdkit.apiserver.webhooks.client_config import ClientConfig
+from crdkit.apiserver.webhooks.responses import check_status
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.system import SYSTEM, own_files
 
@@ -58,16 +61,27 @@ class LocalWebhooks:
         route = local_route(port, directory / WEBHOOK_CERTIFICATES, serving_certs)
         self.route = replace(route, follows_redirects=False)
 
-    def advice(self, error: CallFailed) -> str:
+    def copy_temporary(self, directory: Path) -> Path:
+        """Create a private ``directory`` that a manager can use in place of `temporary`, and return it."""
+        directory.mkdir(mode=0o700)
+        shutil.copytree(self.temporary / _SERVING_CERTS, directory / _SERVING_CERTS)
+        return directory
+
+    def advice(self, error: CallFailed, path: str) -> str:
         """Return the likely cause of a failed call and its remedy, or an empty string if the error says enough."""
         from crdkit.apiserver.http_pool import DialError  # noqa: PLC0415 (start-up time)
 
-        variable = f"{SYSTEM.temporary_variable}={self.temporary}"
+        if isinstance(error, ErrorResponse) and error.code == HTTPStatus.NOT_FOUND:
+            return (
+                f"the manager on port {self.port} does not serve the path {path or '/'}: "
+                "register that webhook with the manager, or generate the manifests again"
+            )
+        export = SYSTEM.export_command(SYSTEM.temporary_variable, self.temporary)
         match error.__cause__:
             case DialError(error=ConnectionRefusedError()):
-                return f"no webhook server is running on port {self.port}: start your manager with {variable}"
+                return f"no webhook server is running on port {self.port}: start your manager after {export}"
             case DialError(error=ssl.SSLCertVerificationError()):
-                return f"the program on port {self.port} has another certificate: your manager needs {variable}"
+                return f"the program on port {self.port} has another certificate: start your manager after {export}"
             case TimeoutError():
                 return f"the webhook server on port {self.port} did not respond in time: a debugger may have paused it"
         return ""
@@ -88,8 +102,10 @@ class LocalCaller(NamedTuple):
             raise CallSkipped(f'service "{config.service.name}" has no server until the command has started')
         try:
             route = replace(self.local.route, path=config.path)
-            return await self.caller.post(route, body, timeout_seconds=timeout_seconds)
+            response = await self.caller.post(route, body, timeout_seconds=timeout_seconds)
+            await check_status(response)
         except CallFailed as error:
-            if advice := self.local.advice(error):
+            if advice := self.local.advice(error, config.path):
                 raise CallFailed(f"{error} (crdkit: {advice})") from error
             raise
+        return response

@@ -284,11 +284,11 @@ def _check_file(check: Callable[[Path], None], ctx: click.Context, _param: objec
     return path
 
 
-_VERSION_HELP: Final = f"{OPTIONS['kube_version'].help} crdkit knows {SUPPORTED[0]} to {SUPPORTED[-1]}."
+VERSION_HELP: Final = f"{OPTIONS['kube_version'].help} crdkit knows {SUPPORTED[0]} to {SUPPORTED[-1]}."
 _VERSION: Final = _Version(syntax.VERSION._replace(parse=partial(KubeVersion.parse, warn=_warn)))
 _PATHS: Final = {"input": INPUT_FILE, "output": OUTPUT_FILE, "directory": DIRECTORY}
 _ADDITIONS: Final[dict[str, dict[str, Any]]] = {
-    "kube_version": {"type": _VERSION, "default": str(DEFAULT), "show_default": True, "help": _VERSION_HELP},
+    "kube_version": {"type": _VERSION, "default": str(DEFAULT), "show_default": True, "help": VERSION_HELP},
     "data_dir": {"cls": _DataDirOption},
     "simulation_rules": {"callback": partial(_check_file, _check_rules)},
     "audit_policy_file": {"callback": partial(_check_file, _check_audit_policy)},
@@ -361,7 +361,7 @@ def release_of(values: Mapping[str, object]) -> KubeVersion:
 kube_version: Final = declared("kube_version")
 """Adds ``--kube-version`` to a command."""
 kube_versions: Final = declared(
-    "kube_version", "kube_versions", multiple=True, default=[str(DEFAULT)], help=f"{_VERSION_HELP} Repeatable."
+    "kube_version", "kube_versions", multiple=True, default=[str(DEFAULT)], help=f"{VERSION_HELP} Repeatable."
 )
 """Adds a repeatable ``--kube-version`` to a command."""
 inputs: Final = click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")

@@ -52,7 +52,7 @@ def configured(flags: Options, kube: KubeVersion, *, temporary: bool = False) ->
     with _reporting_errors(f"{flags['host']}:{flags['port']}"):
         if not flags["data_dir"] and (temporary or (flags["memory"] and not _has_default_directory())):
             flags["memory"] = True
-            directory = _temporary_directory()
+            directory = temporary_directory()
         else:
             directory = _locked_directory(flags)
         with _settings(flags, kube, directory.absolute()) as settings:
@@ -110,7 +110,8 @@ def _simulated_components(flags: Options) -> SimulatedComponents:
     return SimulatedComponents(flags)
 
 
-def _temporary_directory() -> Path:
+def temporary_directory() -> Path:
+    """Return a new private directory, which is deleted when the current command ends."""
     return Path(click.get_current_context().with_resource(tempfile.TemporaryDirectory(prefix="crdkit-")))
 
 
@@ -127,7 +128,7 @@ def _locked_directory(flags: Options) -> Path:
     except DirectoryInUse:
         if flags["data_dir"] or not flags["memory"]:
             raise
-        return _temporary_directory()
+        return temporary_directory()
     except OSError as error:
         raise OSError(error.errno, error.strerror, error.filename or str(directory)) from error
     return directory

@@ -134,7 +134,7 @@ def test_a_manager_outlives_a_restart_of_the_server(port: str, tmp_path: Path) -
         assert refused in kubectl.fails("create", "-f-", stdin=hat("good"))
         with running_manager(tmp_path / "data", port):
             kubectl("create", "-f-", stdin=hat("good"))
-            assert f"export TMPDIR={tmp_path}/data/webhooks\n" in server.stop()[0]
+            assert f"export TMPDIR={tmp_path}/data/webhooks\n  export GOTMPDIR={tmp_path}/tmp\n" in server.stop()[0]
             with server_process(tmp_path / "data", "--local-webhooks", port) as restarted:
                 assert kubectl_for(restarted).get("hats.v2.example.com", "good")["apiVersion"] == "example.com/v2"
     assert Path("data", KEY).stat().st_mode & 0o777 == 0o600
@@ -155,6 +155,25 @@ def test_a_failed_call_names_its_cause(port: str, tmp_path: Path) -> None:
             assert "a debugger may have paused it" in kubectl.fails("create", "-f-", stdin=hat("good"))
             process.send_signal(signal.SIGCONT)
             kubectl("create", "-f-", stdin=hat("good"))
+
+
+@needs_kubectl
+def test_advice_quotes_the_directory_and_names_a_path_that_is_not_served(port: str, tmp_path: Path) -> None:
+    data_dir = tmp_path / "Application Support"
+    Path("project.yaml").write_text(PROJECT.replace("path: /validate", "path: /renamed"))
+    with server_process(data_dir, "--local-webhooks", port) as server:
+        kubectl = kubectl_for(server)
+        kubectl("apply", "-f", "project.yaml")
+        assert f"export TMPDIR='{data_dir}/webhooks')" in kubectl.fails("create", "-f-", stdin=hat("good"))
+        with running_manager(data_dir, port):
+            error = kubectl.fails("create", "-f-", stdin=hat("good"))
+    assert f"requested resource (crdkit: the manager on port {port} does not serve the path /renamed: " in error
+
+
+def test_the_temporary_files_of_the_command_do_not_stay(port: str) -> None:
+    script = 'mkdir "$TMPDIR/go-build1" && test -s "$TMPDIR/k8s-webhook-server/serving-certs/tls.key"'
+    assert run("--local-webhooks", port, "--data-dir", "data", "--", "sh", "-c", script).returncode == 0
+    assert not [*Path().rglob("go-build*"), *Path("tmp").iterdir()]
 
 
 @needs_kubectl

@@ -15,6 +15,9 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         request = review.pop("request")
+        if not self.path.startswith(("/convert?", "/validate?")):
+            self.send_error(404)
+            return
         if self.path.startswith("/convert?"):
             objects = [obj | {"apiVersion": request["desiredAPIVersion"]} for obj in request["objects"]]
             response = {"result": {"status": "Success"}, "convertedObjects": objects}

@@ -28,14 +28,19 @@ _NOT_ACCEPTABLE: Final = "the server was unable to respond with a content type t
 async def call_webhook(caller: Caller, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> bytes:
     """Post to a webhook and return the body of its successful, non-empty response. Raises `CallFailed`."""
     response = await caller.post(config, body, timeout_seconds=timeout_seconds)
-    if not 200 <= response.status <= 206:
-        message = await run_in_thread_if(is_large_document(response.body), _status_message, response.body)
-        raise ErrorResponse(_generic_message(response) if message is None else message, response.status)
+    await check_status(response)
     if not response.body:
         raise CallFailed(
             f"0-length response with status code: {response.status} and content type: {response.content_type or JSON}"
         )
     return response.body
+
+
+async def check_status(response: WebhookResponse) -> None:
+    """Raise `ErrorResponse` unless a webhook's response has a successful HTTP status."""
+    if not 200 <= response.status <= 206:
+        message = await run_in_thread_if(is_large_document(response.body), _status_message, response.body)
+        raise ErrorResponse(_generic_message(response) if message is None else message, response.status)
 
 
 def _status_message(body: bytes) -> str | None:

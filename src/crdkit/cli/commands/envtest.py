@@ -7,12 +7,10 @@ from typing import Any, Final
 
 import click
 
-from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.directories import default_cache_directory
-from crdkit.cli import options, reporting, server_options
+from crdkit.cli import options, project_release, reporting, server_options
 from crdkit.options.declarations import OPTIONS, EntryPoint, options_of
 from crdkit.options.syntax import output_path
-from crdkit.testing.envtest import project_version
 
 _OWN_FLAGS: Final = ("--path", "--allow-unused")
 
@@ -43,7 +41,7 @@ _OWN_FLAGS: Final = ("--path", "--allow-unused")
         "metavar": "VERSION",
         "default": None,
         "help": "Kubernetes version to emulate, such as 1.34 or 1.34.1, in any form that setup-envtest accepts.  "
-        f"[default: ENVTEST_K8S_VERSION in the environment or the Makefile, k8s.io/api in go.mod, or {DEFAULT}]",
+        f"{project_release.DEFAULT_HELP}",
     },
     controllers={"help": f"{OPTIONS['controllers'].help}  [default: off as in envtest, except with --simulate]"},
 )
@@ -74,11 +72,12 @@ def envtest(
     has_controllers = simulates if controllers is None else controllers
     _check_own_options(values | {"kube_version": None, "controllers": has_controllers})
     given = [argument for argument in click.get_current_context().meta["arguments"] if argument not in _OWN_FLAGS]
-    version = _choose_version(kube_version, command)
+    version = project_release.find(kube_version, command)
+    project_release.announce(version.text, version.source)
     arguments = list(_server_arguments(given))
     if controllers is None:
         arguments.append("--controllers" if simulates else "--no-controllers")
-    stand_ins = assets.Assets(version, arguments)
+    stand_ins = assets.Assets(version.text, arguments)
     try:
         if print_path:
             directory = stand_ins.install(default_cache_directory() / "envtest")
@@ -97,17 +96,6 @@ def _check_own_options(values: dict[str, Any]) -> None:
     """Validate the options that kube-apiserver does not have. The others may need a flag that the suite passes."""
     own = [option for option in options_of(EntryPoint.ENVTEST) if EntryPoint.KUBE_APISERVER not in option.where]
     server_options.take(values, [option.name for option in own])
-
-
-def _choose_version(option: str | None, command: Sequence[str]) -> str:
-    """Return the Kubernetes version that the project asks for, after printing which release is served, and why."""
-    try:
-        version = project_version.find(option, command, Path.cwd())
-    except ValueError as error:
-        raise click.UsageError(str(error)) from error
-    kube = KubeVersion.parse(version.text, lambda message: reporting.warn(f"crdkit envtest: warning: {message}"))
-    reporting.warn(f"crdkit envtest: serving Kubernetes {kube.release} {version.source}")
-    return version.text
 
 
 def _server_arguments(arguments: Sequence[str]) -> Iterator[str]:

@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.shortening import abbreviate
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.baseline import check_replaceable, kept_entries
 from crdkit.checkers.report.findings import FailOn, Severity
-from crdkit.cli import inputs, options, reporting
+from crdkit.cli import inputs, options, project_release, reporting
 from crdkit.explore.transcripts import CHECKS
 
 if TYPE_CHECKING:
@@ -93,7 +93,8 @@ _INTERRUPTED: Final = 128 + signal.SIGINT
     "-j", "--jobs", "runs", type=options.COUNT, metavar="N", help="Number of runs at a time.  [default: 2 to 4 per CPU]"
 )
 @reporting.report_options(fail_on=Severity.ERROR)
-@options.kube_version
+@project_release.followed
+@options.declared("kube_version", **project_release.OPTION)
 @options.gates
 @options.declared("simulation_rules")
 @inputs.read_options_without_jobs

@@ -30,7 +30,7 @@ from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.applier import Applier
-from crdkit.cli import inputs, options, reporting, serving
+from crdkit.cli import inputs, options, project_release, reporting, serving
 from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options, usage_errors
 from crdkit.isolation.cover import advice_without_requests, python_site_variables
 from crdkit.isolation.discovery import remove_discovery_file
@@ -83,7 +83,8 @@ _NOT_STARTED: Final = (126, 127)
     is_flag=True,
     help="Give COMMAND a replacement for the kind program, which uses a simulated cluster on this server.",
 )
-@server_options(EntryPoint.RUN, data_dir=TEMPORARY_DATA_DIR)
+@project_release.followed
+@server_options(EntryPoint.RUN, data_dir=TEMPORARY_DATA_DIR, kube_version=project_release.OPTION)
 @inputs.read_options
 @reporting.input_errors()
 def run(
@@ -301,12 +302,14 @@ def _check(report: Report) -> None:
 async def _run_command(command: Sequence[str], address: Address, in_cluster: bool | None, settings: Settings) -> int:
     kubeconfig = address.kubeconfig.absolute()
     environment = os.environ | (python_site_variables() if in_cluster is None else {})
-    if settings.local_webhooks:
-        environment[SYSTEM.temporary_variable] = str(settings.local_webhooks.temporary)
+    temporary = None if settings.options["data_dir"] else kubeconfig.parent
+    if local := settings.local_webhooks:
+        # A --data-dir would keep what the command leaves behind, such as the build of a `go run` that is stopped.
+        temporary = temporary or serving.temporary_directory()
+        environment[SYSTEM.temporary_variable] = str(local.copy_temporary(temporary / "tmp"))
     if in_cluster and (account := write_service_account(str(kubeconfig))):
         account_files, variables = account
         staging = Path(tempfile.mkdtemp(dir=kubeconfig.parent))
         command = isolated(staging, command, variables, [Mount(account_files, SERVICE_ACCOUNT)], inherits=True)
     remove_discovery_file(address.url)  # An earlier server may have had this port.
-    temporary = None if settings.options["data_dir"] else kubeconfig.parent
     return await run_in_foreground(command, environment, temporary=temporary, kubeconfig=str(kubeconfig))

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import re
 import shlex
+import tempfile
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from functools import partial
@@ -131,11 +133,13 @@ def _banner(address: Address, settings: Settings, console: Console | None) -> st
         next_steps = f"""  curl -H "Authorization: Bearer $(cat {token_file})" {address.url}/apis
 kubectl sends no token over plain HTTP, so it needs --authorization-mode AlwaysAllow."""
     if local := settings.local_webhooks:
+        # Without GOTMPDIR, a `go run` that is stopped would leave its build in the data directory.
         next_steps += f"""
 
 Webhooks are called on port {local.port}. To start your manager with their certificate:
   {SYSTEM.export_command("KUBECONFIG", address.kubeconfig)}
   {SYSTEM.export_command(SYSTEM.temporary_variable, local.temporary)}
+  {SYSTEM.export_command("GOTMPDIR", os.environ.get("GOTMPDIR") or tempfile.gettempdir())}
   kubectl apply -k config/default
   make run"""
     return f"""{serving.introduction(address, settings, console)}

@@ -24,6 +24,7 @@ _KUBERNETES_IN_VALUE: Final = re.compile(r"""["']?(?:<=|<|~|)v?1\.[0-9]{2}""")
 _REFERENCE: Final = re.compile(rf"\$[({{]({_NAME})\b")
 _ASSIGNMENT: Final = re.compile(rf"(?:[^:=]*:)?\s*+(?:(?:export|override)\s++)*({_NAME})\s*+[:?+!]*=(.*)")
 """Matches an assignment in a Makefile, which may be for one target, as in ``test: NAME = value``."""
+_BY_DEFAULT: Final = "by default; cannot tell the project's version, so pass --kube-version"
 
 
 class _Assignment(NamedTuple):
@@ -39,6 +40,11 @@ class ProjectVersion(NamedTuple):
     """The version in a form that `KubeVersion.parse` accepts, such as ``1.34`` or ``1.34.1``."""
     source: str
     """Says where the version comes from, such as ``from --kube-version``."""
+
+    @property
+    def is_default(self) -> bool:
+        """Whether neither the user nor the project names a version."""
+        return self.source == _BY_DEFAULT
 
 
 def find(option: str | None, command: Sequence[str], directory: Path) -> ProjectVersion:
@@ -59,7 +65,7 @@ def find(option: str | None, command: Sequence[str], directory: Path) -> Project
         return ProjectVersion(text, f"from {pins[0].name} in {os.path.relpath(pins[0].file, directory)}")
     go_mod = project.root / "go.mod"
     if not (text := _api_version(read_text(go_mod))):
-        return ProjectVersion(str(DEFAULT), "by default; cannot tell the project's version, so pass --kube-version")
+        return ProjectVersion(str(DEFAULT), _BY_DEFAULT)
     source = f"from k8s.io/api in {os.path.relpath(go_mod, directory)}"
     # kubebuilder's Makefile computes the variable from the version of that module, too.
     if project.makefile and not re.search(r"k8s\.io/api\b", value):
