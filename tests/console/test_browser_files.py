@@ -58,6 +58,40 @@ def test_saving_a_crd_leaves_its_objects_alone(page, tmp_path) -> None:
         expect(editor(page, "Object YAML")).to_contain_text("replicas: 5")
 
 
+def test_the_original_gets_its_values_back_when_its_copy_is_renamed(page, tmp_path) -> None:
+    save(path := tmp_path / "all.yaml", make_crd(), original := crontab(replicas=2))
+    with ui_process(path) as ui:
+        page.goto(ui.link)
+        expect(page.get_by_role("button", name="Sign out")).to_be_visible()
+        page.goto(f"{ui.url}#/objects?resource=crontabs.example.com&object=default/a")
+        for name, replicas in (("a", 3), ("b", 2)):
+            save(path, make_crd(), original, crontab(name, replicas=3))
+            expect(editor(page, "Object YAML")).to_contain_text(f"replicas: {replicas}")
+        expect(page.locator("tbody a")).to_have_text(["a", "b"])
+
+
+def test_saving_a_file_updates_the_playground_and_leaves_its_focus(page, tmp_path) -> None:
+    save(path := tmp_path / "crd.yaml", make_crd())
+    with ui_process(path) as ui:
+        page.goto(ui.link)
+        expect(page.get_by_role("button", name="Sign out")).to_be_visible()
+        page.goto(f"{ui.url}#/playground?name=crontabs.example.com")
+        editor(page, "Object").press("ControlOrMeta+a")
+        save(path, make_crd(version(openapi=schema(description="Saved again."))))
+        expect(editor(page, "CRD")).to_contain_text("Saved again.")
+        expect(page.get_by_text("Edited", exact=True)).to_be_hidden()
+        page.keyboard.type("kind")
+        expect(editor(page, "Object")).to_have_text("kind")
+
+
+def test_objects_of_an_invalid_crd_are_listed_but_not_counted(page, tmp_path) -> None:
+    save(tmp_path / "all.yaml", make_crd(scope="Wrong"), crontab("a"), crontab("b"))
+    with ui_process(tmp_path) as ui:
+        page.goto(ui.link)
+        page.get_by_role("link", name="1 file problem").click()
+        expect(page.get_by_text("not applied")).to_have_count(2)
+
+
 def test_corrected_crd_replaces_the_earlier_one(page, tmp_path) -> None:
     save(tmp_path / "all.yaml", make_crd(), crontab())
     with ui_process(tmp_path) as ui:

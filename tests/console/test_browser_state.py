@@ -1,6 +1,7 @@
 """What the console keeps in Chromium's tabs and in the URL, and what its searches find."""
 
 import json
+import re
 
 import pytest
 from playwright.sync_api import expect
@@ -11,6 +12,8 @@ from tests.support.console.editors import editor, retype
 from tests.support.console.ui_process import DEMO, ui_process
 
 pytestmark = pytest.mark.slow
+
+TEMPLATE = {"template": {"spec": {"containers": [{"name": "a", "image": "a"}]}}}
 
 SPEC = {
     "type": "object",
@@ -106,6 +109,28 @@ def test_field_search(page, visit) -> None:
     page.get_by_role("link", name="CronTab").click()
     expect(search).to_be_empty()
     expect(page.get_by_label("Filter CRDs")).to_have_value("cron")
+
+
+def test_labels_are_filtered_as_by_kubectl(page, visit, ui) -> None:
+    ui.create("/api/v1/namespaces", "labels")
+    for name, labels in {"one": {"shard": "1", "tier": "Web"}, "two": {"shard": "2"}, "none": {}}.items():
+        body = {"metadata": {"name": name, "labels": labels}}
+        ui.api.post("/api/v1/namespaces/labels/podtemplates", json=body | TEMPLATE).raise_for_status()
+    visit("objects?resource=podtemplates&namespace=labels")
+    expected = {"tier=Web": ["one"], "tier=web": [], "shard!=1": ["none", "two"], "shard==2,tier!=Web": ["two"]}
+    for selector, names in expected.items():
+        page.get_by_label("Filter objects").fill(selector)
+        expect(page.locator("tbody a")).to_have_text(names)
+
+
+def test_age_of_an_event_is_that_of_its_event_time(page, visit, ui) -> None:
+    ui.create("/api/v1/namespaces", "old-event")
+    fields = {"reportingController": "a.test/b", "reportingInstance": "b", "action": "Did", "reason": "Done"}
+    regarding = {"kind": "Namespace", "name": "old-event"}
+    event = fields | {"type": "Normal", "eventTime": "2020-01-01T00:00:00.000000Z", "regarding": regarding}
+    ui.create("/apis/events.k8s.io/v1/namespaces/default/events", "old", **event)
+    visit("objects?resource=namespaces&object=old-event&tab=events")
+    expect(page.locator(".panel article")).to_contain_text(re.compile(r"\d{4}d ago"))
 
 
 def test_table_settings_are_in_the_url(page, visit) -> None:

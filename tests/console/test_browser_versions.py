@@ -2,6 +2,7 @@
 
 import itertools
 import re
+import threading
 from collections.abc import Iterator
 
 import pytest
@@ -11,7 +12,7 @@ from scripts.support.waiting import wait_until
 from tests.support.checkers.conversions import by_spec, move
 from tests.support.checkers.widgets import array, integer, keyed, manifest, string, struct, version
 from tests.support.console.editors import editor, retype
-from tests.support.conversion_webhook import conversion_webhook
+from tests.support.conversion_webhook import Panic, conversion_webhook
 
 pytestmark = pytest.mark.slow
 
@@ -72,6 +73,29 @@ def test_the_storage_version_is_offered_while_the_webhook_is_down(page, visit, u
     page.get_by_role("link", name="Read the objects in v1").click()
     expect(page.get_by_role("link", name="blog")).to_be_visible()
     expect(page.get_by_role("alert")).to_be_hidden()
+
+
+def test_a_table_is_not_live_while_a_new_object_cannot_be_converted(page, visit, ui) -> None:
+    is_down = threading.Event()
+
+    def convert(obj, api_version):
+        if is_down.is_set():
+            raise Panic(503)
+        return RENAME(obj, api_version)
+
+    live = page.get_by_text("Live", exact=True)
+    with conversion_webhook(convert) as conversion:
+        plural = install(ui, conversion)
+        visit(f"objects?resource={plural}.example.com")
+        expect(live).to_be_visible()
+        is_down.set()
+        path = f"/apis/example.com/v1/namespaces/default/{plural}"
+        ui.create(path, "shop", apiVersion="example.com/v1", kind=plural[:-1].title())
+        expect(page.get_by_text("Not up to date")).to_be_visible()
+        expect(live).to_be_hidden()
+        is_down.clear()
+        expect(page.locator("tbody a")).to_have_text(["blog", "shop"])
+        expect(live).to_be_visible()
 
 
 def test_a_manager_of_another_version_is_labeled(page, visit, sites, axe_source) -> None:

@@ -3,12 +3,13 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useWindowEvent } from "../lib/hooks";
 import { toJson } from "../lib/json";
-import { queryString } from "../lib/route";
-import { ApiError, hasCode, jsonLines, send } from "./http";
+import { queryString, type Params } from "../lib/route";
+import { ApiError, hasCode, jsonLines, request, send } from "./http";
 import { listPages, type KubeObject } from "./kubernetes";
 
 const TABLE = "application/json;g=meta.k8s.io;v=v1;as=Table";
 const RECONNECT_MS = 1000;
+const STALL_CHECK_MS = 2000;
 const RENDER_MS = 100;
 
 /** A printer column. kubectl shows those with a priority above 0 only with `-o wide`. */
@@ -65,7 +66,8 @@ export class LiveTable {
       const attempt = new AbortController();
       try {
         if (!this.resourceVersion) await this.list(signal);
-        await this.watch(AbortSignal.any([signal, attempt.signal]), notify);
+        const either = AbortSignal.any([signal, attempt.signal]);
+        await Promise.race([this.watch(either, notify), this.detectStall(either)]);
       } catch (error) {
         if (signal.aborted) return;
         // The server rejected the resourceVersion, or the resource is gone or forbidden: start over.
@@ -88,6 +90,20 @@ export class LiveTable {
     this.columns = pages[0]!.columnDefinitions ?? [];
     this.resourceVersion = pages[0]!.metadata.resourceVersion;
     this.loaded = true;
+  }
+
+  /** Throws once the server's watch cache falls behind. A watch only goes silent when an object cannot be converted. */
+  private async detectStall(signal: AbortSignal) {
+    const read = (query: Params) =>
+      request<Table>(this.path + queryString({ limit: "1", includeObject: "None", ...query }), {
+        accept: TABLE,
+        signal,
+      });
+    for (;;) {
+      await new Promise((resolve) => setTimeout(resolve, STALL_CHECK_MS));
+      const { resourceVersion } = (await read({})).metadata;
+      await read({ resourceVersion, resourceVersionMatch: "NotOlderThan" });
+    }
   }
 
   private async watch(signal: AbortSignal, notify: () => void) {

@@ -28,6 +28,8 @@ export interface FileProblem {
   file: string;
   object: string;
   findings: Finding[];
+  /** Whether the object only waits for another problem to be fixed, such as an invalid CRD. */
+  isConsequence: boolean;
   /** The source of the object, if it is a CRD. */
   crd: string | null;
 }

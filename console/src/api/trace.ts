@@ -23,6 +23,8 @@ export interface Section {
   title: string;
   start: number;
   end: number;
+  /** The seconds by which the times in the summary's texts are ahead of UTC. */
+  utcOffset: number;
   kubeVersion: string;
   failed: boolean;
   isComplete: boolean;
@@ -32,7 +34,7 @@ export interface Section {
 export interface Summary {
   /** The statement and the error with which the test has failed, if the trace has them. */
   failure: string;
-  /** The object of the first wait. */
+  /** The object that the test waited for or asserted on. */
   awaited: Fact["object"];
   topics: { heading: string; facts: Fact[] }[];
   omissions: string[];
@@ -53,7 +55,7 @@ export interface TimelineRow {
   repeats: number;
   /** When the last of the repeated requests ended. */
   until: number | null;
-  type: "request" | "change" | "note" | "wait" | "log";
+  type: "request" | "change" | "note" | "wait" | "log" | "error";
   code: number | null;
   action: string;
   target: string;

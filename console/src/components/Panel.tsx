@@ -2,8 +2,21 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { navigate } from "../lib/route";
+import { linkWith, navigate, type Params } from "../lib/route";
 import { Icon } from "./Icon";
+
+/** Opens a panel by changing URL parameters. If it is open already, it gets the focus, which scrolls it into view. */
+export function PanelLink({ params, children }: { params: Params; children: ComponentChildren }) {
+  function focusIfOpen(event: { currentTarget: HTMLAnchorElement }) {
+    if (event.currentTarget.href === location.href) document.querySelector<HTMLElement>(".panel")?.focus();
+  }
+
+  return (
+    <a href={linkWith(params)} onClick={focusIfOpen}>
+      {children}
+    </a>
+  );
+}
 
 /** A panel takes the focus when it opens, unless `takesFocus` is false. Escape closes it and gives the focus back. */
 export function Panel({

@@ -1,6 +1,6 @@
 /** CodeMirror as a component. */
 
-import type { ChangeSpec } from "@codemirror/state";
+import { Transaction, type ChangeSpec } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";
 import { diffLines } from "diff";
 import { useLayoutEffect, useRef } from "preact/hooks";
@@ -26,8 +26,9 @@ export function YamlEditor({ label, value, onChange, marks, findings, jumpTo }: 
   const latestOnChange = useLatest(onChange);
 
   useLayoutEffect(() => {
-    const listener = EditorView.updateListener.of(({ docChanged, state }) => {
-      if (docChanged) latestOnChange.current?.(state.doc.toString());
+    const listener = EditorView.updateListener.of(({ docChanged, state, transactions }) => {
+      if (docChanged && !transactions.some((transaction) => transaction.annotation(Transaction.remote)))
+        latestOnChange.current?.(state.doc.toString());
     });
     const extensions = [yamlExtensions(label, Boolean(onChange)), listener];
     const view = (editor.current = new EditorView({ parent: container.current!, doc: value, extensions }));
@@ -53,7 +54,7 @@ function replaceContent(view: EditorView, content: string) {
     if (added) changes.push({ from, insert: value });
     else from += value.length;
   }
-  view.dispatch({ changes });
+  view.dispatch({ changes, annotations: Transaction.remote.of(true) });
 }
 
 function focusLine(view: EditorView, number: number) {

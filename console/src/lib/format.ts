@@ -20,10 +20,22 @@ export function formatAge(timestamp: string, now: number): string {
   return `${Math.floor(seconds / size)}${unit}`;
 }
 
-/** Formats a time in Unix seconds as the local time of day, with milliseconds: "14:03:27.120". */
+let utcOffset: number | undefined;
+
+/** Makes all later times use a zone that is some seconds ahead of UTC, in place of the browser's. */
+export function setUtcOffset(seconds: number) {
+  utcOffset = seconds;
+}
+
+/** Formats a time in Unix seconds as a date and a time of day: "2030-01-31 14:03:27.120". */
+export function formatDateTime(seconds: number): string {
+  const offset = utcOffset ?? -60 * new Date(seconds * 1000).getTimezoneOffset();
+  return new Date(Math.round((seconds + offset) * 1000)).toISOString().replace("T", " ").slice(0, -1);
+}
+
+/** Formats a time in Unix seconds as the time of day, with milliseconds: "14:03:27.120". */
 export function formatTime(seconds: number): string {
-  const date = new Date(Math.round(seconds * 1000));
-  return `${date.toTimeString().slice(0, 8)}.${String(date.getMilliseconds()).padStart(3, "0")}`;
+  return formatDateTime(seconds).split(" ")[1]!;
 }
 
 /** Returns the length of an age that the server has formatted, such as "2d3h". */

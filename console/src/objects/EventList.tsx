@@ -14,6 +14,7 @@ export interface KubeEvent extends KubeObject {
   reason?: string;
   message?: string;
   count?: number;
+  eventTime?: string | null;
   lastTimestamp?: string | null;
   series?: { count: number; lastObservedTime: string };
   source?: { component?: string };
@@ -21,7 +22,7 @@ export interface KubeEvent extends KubeObject {
 }
 
 function lastSeen(event: KubeEvent): string {
-  return event.series?.lastObservedTime ?? event.lastTimestamp ?? event.metadata.creationTimestamp;
+  return event.series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime ?? event.metadata.creationTimestamp;
 }
 
 /** Returns the events of an object, newest first. Those of an earlier object with the same name are left out. */

@@ -5,6 +5,7 @@ import { objectId } from "../api/kubernetes";
 import type { Column, LiveTable, Row } from "../api/liveTable";
 import { Checkbox, Search, TerminatingBadge } from "../components/controls";
 import { Pager } from "../components/Pager";
+import { PanelLink } from "../components/Panel";
 import { EmptyState } from "../components/states";
 import { ageInSeconds, formatAge, formatValue, matches } from "../lib/format";
 import { useNow } from "../lib/hooks";
@@ -79,7 +80,7 @@ export function ObjectTable({ table, plural, showNamespace, params }: Props) {
       ) : (
         <EmptyState icon="table" title={query ? `No matching ${plural}` : `No ${plural}`}>
           {query
-            ? "The filter covers all columns, and whole labels as key=value."
+            ? "The filter covers all columns, and whole labels as key=value or key!=value."
             : "Objects appear here as soon as they are created."}
         </EmptyState>
       )}
@@ -116,13 +117,16 @@ function sorted(rows: Row[], { index, descending }: Order, column?: Column): Row
     .map(({ row }) => row);
 }
 
-/** Returns whether a row has every word of a query. A word with `=` must be a whole label, or such a pair in a cell. */
+/** Returns whether a row has every word of a query. `key=value` and `key!=value` ask for a label, or a pair in a cell. */
 function isMatch({ cells, object: { metadata } }: Row, query: string): boolean {
   const labels = Object.entries(metadata.labels ?? {}).map((label) => label.join("="));
   const status = metadata.deletionTimestamp ? "Terminating" : "";
   const text = [objectId(metadata), status, ...cells.map((cell) => formatValue(cell ?? "")), ...labels].join(" ");
-  const words = (string: string) => string.toLowerCase().split(/[\s,]+/);
-  return words(query).every((word) => (word.includes("=") ? words(text).includes(word) : matches(text, word)));
+  const words = (string: string) => string.split(/[\s,]+/);
+  return words(query).every((word) => {
+    if (!word.includes("=")) return matches(text, word);
+    return words(text).includes(word.replace(/[!=]=/, "=")) !== word.includes("!=");
+  });
 }
 
 /** Returns whether a column shows the time since creation. A Table has its JSONPath only as a default description. */
@@ -151,7 +155,6 @@ function Grid({
   const now = useNow();
 
   function renderRow({ cells, object: { metadata } }: Row) {
-    const link = linkWith({ object: objectId(metadata), changes: "" });
     // The server's Age cell would stand still until the object changes.
     const [first, ...others] = columns.map(([index, column]) =>
       isAge(column) ? formatAge(metadata.creationTimestamp, now) : formatValue(cells[index] ?? ""),
@@ -159,7 +162,8 @@ function Grid({
     return (
       <tr key={metadata.uid} aria-current={objectId(metadata) === selected}>
         <td>
-          <a href={link}>{first}</a> <TerminatingBadge metadata={metadata} />
+          <PanelLink params={{ object: objectId(metadata), changes: "" }}>{first}</PanelLink>{" "}
+          <TerminatingBadge metadata={metadata} />
         </td>
         {showNamespace && <td>{metadata.namespace}</td>}
         {others.map((cell) => (

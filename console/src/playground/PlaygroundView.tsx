@@ -23,13 +23,13 @@ export function PlaygroundView(props: Props) {
 
 /** Holds the user's edits, and lays them over the draft that the URL names. */
 function Playground({ session, params }: Props) {
-  const crds = useAsync(() => listMetadata(CRDS_PATH), []);
-  const initial = useAsync(() => newDraft(params, session), [params.version]);
+  const crds = useAsync(() => listMetadata(CRDS_PATH), [session.filesRevision]);
+  const initial = useAsync(() => newDraft(params, session), [params.version, session.filesRevision]);
   const [edits, setEdits] = useState(() => loadEdits(params));
   const [isSaved, setSaved] = useState(true);
   // Edits stay within reach if their CRD has been deleted or the server has stopped.
   const base = initial.value ?? (Object.keys(edits).length ? emptyDraft(session.kubeVersion) : undefined);
-  const draft = initial.pending ? undefined : base && { ...base, ...edits };
+  const draft = initial.value || initial.error ? base && { ...base, ...edits } : undefined;
   const isEdited = edits.startedFrom !== undefined;
   const isOutdated = isEdited && initial.value && edits.startedFrom !== initial.value.crd;
   useLayoutEffect(() => setSaved(saveEdits(params, edits)), [edits]);
@@ -70,7 +70,7 @@ function Playground({ session, params }: Props) {
       {isOutdated && <Banner>The CRD has changed since you edited this draft. Reset starts from the new one.</Banner>}
       {!isSaved && <Banner>The browser's storage is full. Copy your edits before you leave this page.</Banner>}
       <Await state={{ ...initial, value: draft }}>
-        {(draft) => <Workbench draft={draft} params={params} onEdit={edit} />}
+        {(draft) => <Workbench key={params.version} draft={draft} params={params} onEdit={edit} />}
       </Await>
     </div>
   );

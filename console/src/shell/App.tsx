@@ -63,8 +63,8 @@ function Console({ initial }: { initial: Session }) {
     if (params.name) setLastCrd(params.name);
   }, [view, params.name]);
   const View = VIEWS[view];
-  // Objects are watched, but the other views must start again to show files that were reloaded.
-  const key = view === "objects" ? view : session.filesRevision;
+  // The other views follow the files by themselves, and keep their focus.
+  const key = view === "crds" ? session.filesRevision : view;
   return (
     <>
       <Header session={session} current={view} params={params} crd={params.name ?? lastCrd} />

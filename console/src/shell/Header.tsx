@@ -43,7 +43,7 @@ export function Header({ session, current, params, crd }: Props) {
     return linkTo(view, view === "objects" ? { resource: crd } : { name: crd });
   }
 
-  const problems = session.fileProblems?.flatMap(({ findings }) => findings).length ?? 0;
+  const problems = session.fileProblems?.flatMap((entry) => (entry.isConsequence ? [] : entry.findings)).length ?? 0;
   return (
     <header class="header">
       <Brand />

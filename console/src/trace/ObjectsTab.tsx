@@ -4,9 +4,10 @@ import { useState } from "preact/hooks";
 import { useTrace, type TracedObject } from "../api/trace";
 import { Search } from "../components/controls";
 import { Pager } from "../components/Pager";
+import { PanelLink } from "../components/Panel";
 import { Await, EmptyState } from "../components/states";
 import { formatNumber } from "../lib/format";
-import { linkWith, replaceParams, type Params } from "../lib/route";
+import { replaceParams, type Params } from "../lib/route";
 import { StateBadge } from "./HistoryPanel";
 
 /** URL parameter: `search`. */
@@ -58,7 +59,7 @@ function ObjectGrid({ objects, selected }: { objects: TracedObject[]; selected?:
           {objects.map(({ id, title, state, changes, requests }) => (
             <tr key={id} aria-current={id === selected}>
               <td>
-                <a href={linkWith({ object: id })}>{title}</a>
+                <PanelLink params={{ object: id }}>{title}</PanelLink>
               </td>
               <td>
                 <StateBadge state={state} />

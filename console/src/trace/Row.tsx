@@ -2,10 +2,17 @@
 
 import type { TimelineRow } from "../api/trace";
 import { Badge } from "../components/controls";
+import { PanelLink } from "../components/Panel";
 import { counted, formatTime } from "../lib/format";
-import { linkWith } from "../lib/route";
 
-const TONES = { request: "neutral", log: "neutral", change: "note", note: "note", wait: "warning" } as const;
+const TONES = {
+  request: "neutral",
+  log: "neutral",
+  error: "error",
+  change: "note",
+  note: "note",
+  wait: "warning",
+} as const;
 
 export function Row({ row, isCurrent }: { row: TimelineRow; isCurrent: boolean }) {
   const { time, action, target, object, client, output } = row;
@@ -14,14 +21,14 @@ export function Row({ row, isCurrent }: { row: TimelineRow; isCurrent: boolean }
       <code class="muted">{formatTime(time)}</code>
       <RowBadge row={row} />
       <div>
-        {row.type === "log" ? (
+        {row.type === "log" || row.type === "error" ? (
           <pre>
             <span class="muted">{target}</span> {output}
           </pre>
         ) : (
           <div class="row spread">
             <span>
-              <strong>{action}</strong> {object ? <a href={linkWith({ object })}>{target}</a> : target}
+              <strong>{action}</strong> {object ? <PanelLink params={{ object }}>{target}</PanelLink> : target}
               <Repeats row={row} />
             </span>
             <span class="muted">{client}</span>

@@ -3,9 +3,9 @@
 import { Fragment } from "preact";
 import type { Fact, Summary } from "../api/trace";
 import { ShowMore } from "../components/controls";
+import { PanelLink } from "../components/Panel";
 import { Await, EmptyState } from "../components/states";
 import type { Async } from "../lib/hooks";
-import { linkWith } from "../lib/route";
 import { timelineLink } from "./links";
 
 export function SummaryTab({ summary }: { summary: Async<Summary> }) {
@@ -43,7 +43,7 @@ function FactCard({ fact: { text, details, object, filters } }: { fact: Fact }) 
       <p class="message">{text}</p>
       {details.length > 0 && <pre>{details.join("\n")}</pre>}
       <div class="row">
-        {object && <a href={linkWith({ object: object.id })}>History of {object.title}</a>}
+        {object && <PanelLink params={{ object: object.id }}>History of {object.title}</PanelLink>}
         <a href={timelineLink(filters)}>Show in the timeline</a>
       </div>
     </article>

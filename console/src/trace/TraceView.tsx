@@ -6,6 +6,7 @@ import { Select } from "../components/controls";
 import { Banner } from "../components/states";
 import { Tabs } from "../components/Tabs";
 import { escapeInvisible } from "../lib/escaping";
+import { formatDateTime, setUtcOffset } from "../lib/format";
 import { linkTo, replaceParams, useRoute, type Params } from "../lib/route";
 import { Brand } from "../shell/Header";
 import { ThemeButton } from "../shell/ThemeButton";
@@ -19,6 +20,7 @@ export function TraceView({ session: { file, sections, initial, notice } }: { se
   const route = useRoute();
   const section = sections[Number(route.params.section)] ?? sections[initial]!;
   const index = String(sections.indexOf(section));
+  setUtcOffset(section.utcOffset); // The server has written the times in the summary.
   useEffect(() => {
     document.title = escapeInvisible(`${section.title} · ${file} · crdkit`);
   }, [section]);
@@ -40,7 +42,7 @@ export function TraceView({ session: { file, sections, initial, notice } }: { se
   );
 }
 
-/** Shows a section. If the URL names neither a tab nor an object, it opens the history of the first wait's object. */
+/** Shows a section. If the URL names neither a tab nor an object, it opens the history of the awaited object. */
 function SectionView({ section, params }: { section: Section; params: Params }) {
   const summary = useTrace("summary", { section: params.section });
   // In a narrow window, a panel that takes the focus would scroll the failure out of view.
@@ -82,7 +84,7 @@ function SectionHeading({ section: { title, start, end, kubeVersion, isComplete 
       <div>
         <h1 title={escapeInvisible(title)}>{title}</h1>
         <span class="muted">
-          {new Date(start * 1000).toLocaleString()} · {!isComplete && "cut off after "}
+          {formatDateTime(start).slice(0, -4)} · {!isComplete && "cut off after "}
           {(end - start).toFixed(1)}s · Kubernetes {kubeVersion}
         </span>
       </div>

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple, override
 
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.shortening import listed
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
@@ -51,6 +52,8 @@ class Installation:
         self._cluster = TargetCluster(registry)
         self._applied: dict[bytes, _Applied] = {}
         """The accepted manifests that the files still have, by their JSON text."""
+        self._manifests: dict[ObjectKey, list[bytes]] = {}
+        """The JSON text of each manifest of an object, at the last update that had one."""
         self._crds: dict[ObjectKey, Document] = {}
         """The CRDs that came from the files. No others are ever deleted."""
         self._created: set[str] = set()
@@ -75,6 +78,7 @@ class Installation:
         for document in documents:
             self._was_stored.setdefault(object_key(document.value), is_stored(self.registry, document))
         await self._drop_outdated(documents, {item.file for item in malformed})
+        self._drop_overwritten(documents)
 
         hooks = list(filter(hook_events, documents))
         charts = {hook.origin for hook in hooks if _content(hook) not in self._finished_hooks}
@@ -109,6 +113,16 @@ class Installation:
             if is_changed and await needs_replacement(self.registry, crd.value):
                 await self._remove_crd(crd)
 
+    def _drop_overwritten(self, documents: Sequence[Document]) -> None:
+        """Forget all manifests of an object if one has come, changed or gone, since each overwrites the others."""
+        by_key = grouped(documents, lambda document: object_key(document.value))
+        manifests = {key: list(map(_content, same)) for key, same in by_key.items()}
+        for key, contents in manifests.items():
+            if contents != self._manifests.get(key):
+                for content in contents:
+                    self._applied.pop(content, None)
+        self._manifests |= manifests
+
     async def _remove_crd(self, crd: Document) -> bool:
         """Delete a CRD, or report why not. Return whether it is gone."""
         try:
@@ -136,6 +150,7 @@ class Installation:
         report, responses = await applier.send([Input(document.file, document) for document in documents], known)
         self.report.findings += report.findings
         self.report.objects |= report.objects
+        self.report.skip_reasons |= report.skip_reasons
         self.documents |= {finding.subject: documents[finding.subject.number] for finding in report.findings}
         stored = [subject for subject in report.objects if subject.number in sent]
         for subject in stored:

@@ -20,6 +20,7 @@ from crdkit.checkers.manifests.parse.documents import Document, NoInput
 from crdkit.checkers.manifests.parse.identity import is_crd
 from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report, Subject
+from crdkit.checkers.report.unchecked import Reason
 from crdkit.console.gateway import Gateway
 from crdkit.console.installation import Installation
 from crdkit.console.site import Site
@@ -117,9 +118,10 @@ async def _reload(files: WatchedFiles, installation: Installation, gateway: Gate
         await installation.update(files.inputs)
         described = _describe_problems(installation)
         gateway.files_reloaded(described)
+        count = sum(len(entry["findings"]) for entry in described if not entry["isConsequence"])
         lines = (
             formats.render(installation.report, formats.Output.TEXT),
-            f"Reloaded the files: {formats.counted(len(described), 'problem')}.",
+            f"Reloaded the files: {formats.counted(count, 'problem')}.",
         )
         sys.stderr.write("".join(f"{line}\n" for line in lines if line))
 
@@ -132,6 +134,7 @@ def _describe_problems(installation: Installation) -> list[JsonObject]:
     by_subject: dict[Subject, list[JsonObject]] = {}
     for finding in installation.report.ordered():
         by_subject.setdefault(finding.subject, []).append(formats.finding_json(finding))
+    skipped = installation.report.skip_reasons
     names = Counter((subject.file, subject.name) for subject in by_subject)
     return [
         {
@@ -140,6 +143,7 @@ def _describe_problems(installation: Installation) -> list[JsonObject]:
             "file": subject.file,
             "object": subject.name,
             "findings": findings,
+            "isConsequence": subject in skipped and skipped[subject].reason is Reason.OTHER_FINDING,
             "crd": _crd_source(installation.documents.get(subject)),
         }
         for subject, findings in by_subject.items()

@@ -102,10 +102,11 @@ def run_ui(directory, *arguments: str) -> subprocess.CompletedProcess[str]:
         ),
         (HEADER.replace(b"1", b"2"), "a.jsonl: this version of crdkit reads only traces of version 1"),
         (HEADER + b'{"type":"sec', "a.jsonl: the trace is cut off before its first section"),
+        (b"", "a.jsonl: the file is empty"),
         (HEADER, "a.jsonl: the trace is empty"),
         (b'{"level":"info"}\n', "a.jsonl is not a trace of crdkit"),
     ],
-    ids=["damaged", "later", "cut", "empty", "foreign"],
+    ids=["damaged", "later", "cut", "no bytes", "empty", "foreign"],
 )
 def test_unusable_file_gets_one_line(tmp_path, content, message) -> None:
     (tmp_path / "a.jsonl").write_bytes(content)

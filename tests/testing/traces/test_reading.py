@@ -59,7 +59,7 @@ def test_progress_is_in_mebibytes(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        (b"", "is not a trace of crdkit"),
+        (b"", "the file is empty"),
         (b'{"kind":"Event"}\n', "is not a trace of crdkit"),
         (HEADER.replace(b"1", b"2"), "reads only traces of version 1"),
         (HEADER + CREATE, "line 2 is damaged: expected a section"),

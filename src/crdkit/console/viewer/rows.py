@@ -12,27 +12,19 @@ from crdkit.apimachinery.meta.shortening import shortened
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apiserver.trace.differences import differences
 from crdkit.apiserver.trace.entries import Category
-from crdkit.apiserver.trace.lines import ChangeLine, Line, Log, Note, Request, Wait
+from crdkit.apiserver.trace.lines import ChangeLine, Line, Note, Request, Wait
 from crdkit.console.changes import client_of
+from crdkit.console.viewer.logs import LogEntry
 from crdkit.console.viewer.objects import ObjectIndex, resource_of
 from crdkit.testing.traces.facts import action_of
 from crdkit.testing.traces.fields import Field, attempted_fields, changed_fields, describe_fields
-from crdkit.testing.traces.index import changes_nothing
+from crdkit.testing.traces.index import WRITE_VERBS, changes_nothing
 from crdkit.testing.traces.reading import Section
 
 MAX_TEXT_LENGTH: Final = 10_000
 _FIELDS_LENGTH: Final = 300
-_MAX_LOG_LINES: Final = 50
 _MAX_REMARKS: Final = 50
-
-
-class LogEntry(Line):
-    """Lines that a program or a logger has written at the same time, such as a message and its traceback."""
-
-    source: str = ""
-    message: str = ""
-    omitted: int = 0
-    """The number of lines before these that the trace lacks."""
+_FINALIZERS: Final = ("metadata.finalizers", "spec.finalizers")
 
 
 _ROW_TYPES: Final = {Request: "request", ChangeLine: "change", Note: "note", Wait: "wait", LogEntry: "log"}
@@ -55,17 +47,6 @@ class Remark(NamedTuple):
     label: str
     text: str
     tone: str = "neutral"
-
-
-def log_entries(log: Log) -> Iterator[LogEntry]:
-    """Yield the lines of a log in groups that have the same time."""
-    omitted = log.omitted
-    for time, pairs in groupby(zip(log.times, log.lines, strict=True), lambda pair: pair[0]):
-        lines = [line for _, line in pairs]
-        for start in range(0, len(lines), _MAX_LOG_LINES):
-            message = "\n".join(lines[start : start + _MAX_LOG_LINES])
-            yield LogEntry(time=time, source=log.name, message=message, omitted=omitted)
-            omitted = 0
 
 
 def start_of(line: Line) -> float:
@@ -109,7 +90,7 @@ class RowFormatter:
 
     def _columns(self, line: Line) -> JsonObject:
         return {
-            "type": _ROW_TYPES[type(line)],
+            "type": "error" if isinstance(line, LogEntry) and line.error else _ROW_TYPES[type(line)],
             "code": line.code if isinstance(line, Request) else None,
             "action": line.operation if isinstance(line, ChangeLine) else action_of(line),
             "target": shortened(self._target(line), MAX_TEXT_LENGTH),
@@ -135,12 +116,14 @@ class RowFormatter:
         return " ".join(texts).lower()
 
     def _all_remarks(self, row: Row, updated: Sequence[Field]) -> list[Remark]:
-        remarks = [*_remarks(row), *self._conflict(row.line), *self._unnamed_objects(row)]
+        remarks = [*_remarks(row), *self._conflict(row.line), *self._other_changes(row)]
         return [*remarks, Remark("Changed", describe_fields(updated, _FIELDS_LENGTH))] if updated else remarks
 
-    def _unnamed_objects(self, row: Row) -> Iterator[Remark]:
-        """Yield the objects that a request has changed without naming them, as a deletecollection does."""
+    def _other_changes(self, row: Row) -> Iterator[Remark]:
+        """Yield the changes that a request's verb and name do not tell, such as those of a deletecollection."""
         named = self._objects.object_of(row.line)
+        if any(map(_is_finalization, row.changes)):
+            yield Remark("Deleted", "this write removed the last finalizer")
         for operation, changes in grouped(row.changes, lambda change: change.operation).items():
             if titles := [obj.title for obj in self._objects.objects_of(changes) if obj is not named]:
                 yield Remark(f"{operation.capitalize()}d", ", ".join(titles))
@@ -239,8 +222,19 @@ def _described(remarks: Sequence[Remark]) -> list[JsonObject]:
     return [remark._asdict() | {"text": shortened(remark.text, MAX_TEXT_LENGTH)} for remark in remarks[:_MAX_REMARKS]]
 
 
+def _is_finalization(change: ChangeLine) -> bool:
+    return change.operation == "delete" and change.verb in WRITE_VERBS and not change.verb.startswith("delete")
+
+
 def _updated_fields(changes: Sequence[ChangeLine]) -> list[Field]:
-    return [field for change in changes if change.operation == "update" for field in changed_fields(change)]
+    """Return the fields that some writes have changed in objects that existed."""
+    fields: list[Field] = []
+    for change in changes:
+        if change.operation == "update":
+            fields += changed_fields(change)
+        elif _is_finalization(change):  # The server stores no object for such a write.
+            fields += (field for field in changed_fields(change) if field.path in _FINALIZERS)
+    return fields
 
 
 def _field_text(field: Field) -> str:
@@ -250,10 +244,10 @@ def _field_text(field: Field) -> str:
 
 
 def _matching_fields(changes: Sequence[ChangeLine], words: Sequence[str]) -> Iterable[Field]:
-    """Return the fields of some objects that have one of some words. A changed one comes with its old value."""
+    """Return the fields of some objects that have one of some words. A changed or deleted one has its old value."""
     found: list[Field] = []
     for change in changes:
-        stored = differences({}, change.object or change.previous)
+        stored = differences({}, change.object) if change.object else differences(change.previous, {})
         fields = [*(Field(format_path(path), old, new) for path, old, new in stored), *_updated_fields([change])]
         found += {field.path: field for field in fields}.values()
     return [field for field in found if any(word in _field_text(field) for word in words)]

@@ -9,8 +9,9 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.trace.entries import Category
 from crdkit.apiserver.trace.lines import ChangeLine, Line, Note, Request, Wait
 from crdkit.console.changes import client_of
+from crdkit.console.viewer.logs import LogEntry, log_entries
 from crdkit.console.viewer.objects import ObjectIndex, resource_of
-from crdkit.console.viewer.rows import LogEntry, Row, RowFormatter, is_rejected, log_entries, start_of
+from crdkit.console.viewer.rows import Row, RowFormatter, is_rejected, start_of
 from crdkit.testing.traces.facts import clock
 from crdkit.testing.traces.reading import Section
 

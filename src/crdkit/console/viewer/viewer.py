@@ -1,5 +1,6 @@
 """Routes the requests of browsers for a trace: the session, and the summary, timeline and objects of each section."""
 
+import time
 from collections.abc import Callable, Sequence
 from functools import cached_property, partial
 from typing import Final
@@ -15,6 +16,7 @@ from crdkit.console import changes
 from crdkit.console.paging import number, page_of
 from crdkit.console.site import Site
 from crdkit.console.viewer import existence
+from crdkit.console.viewer.logs import logged_errors
 from crdkit.console.viewer.objects import ObjectIndex, TracedObject
 from crdkit.console.viewer.rows import MAX_TEXT_LENGTH, Row, RowFormatter, collapsed, is_rejected, start_of
 from crdkit.console.viewer.timeline import Filters, Timeline, activity, filters_for
@@ -133,6 +135,7 @@ class SectionPages:
             "title": section.title,
             "start": section.time,
             "end": section.end,
+            "utcOffset": time.localtime(section.time).tm_gmtoff,
             "kubeVersion": section.kube_version,
             "failed": section.failed,
             "isComplete": section.is_complete,
@@ -140,19 +143,23 @@ class SectionPages:
         }
 
     def summary(self, _query: Query) -> JsonObject:
-        """Return the failure, the object of the first wait, and all facts."""
+        """Return the failure, the object that the test waited for or asserted on, and all facts."""
         summary = self._summary
         topics: list[JsonObject] = [
             {"heading": topic.heading, "facts": list(map(self._describe_fact, topic.facts))} for topic in summary.topics
         ]
         wait_facts = topics[0]["facts"] if summary.waits else []
         awaited = wait_facts[0]["object"] if wait_facts else None
+        if not wait_facts and summary.asserted and self._section.failed:
+            awaited = self._describe_fact(summary.asserted)["object"]
         for fact, period in zip(wait_facts, summary.waits, strict=True):
             # The reads of a list are about no object, so a filter would hide them.
             about = fact["object"]["id"] if period.target.name else ""
             fact["filters"] = {"about": about, "at": str(period.start)}
             if isinstance(period.target, Wait) and period.target.finding:
                 awaited = fact["object"]  # The operator may have watched another object for longer.
+        if errors := logged_errors(self._section):
+            topics.append({"heading": "Errors in the logs", "facts": list(map(self._describe_fact, errors))})
         return {
             "failure": shortened(self._section.failure, MAX_TEXT_LENGTH),
             "awaited": awaited,
@@ -283,12 +290,12 @@ def _position(rows: Sequence[Row], query: Query) -> int | None:
     if not value:
         return None
     try:
-        time = float(value)
+        moment = float(value)
     except ValueError as error:
         raise bad_request("at must be a time in Unix seconds") from error
     for position, row in enumerate(rows):
         # A wait stands at its start, and must not take the place of all the rows during it.
         reached = start_of(row.line) if isinstance(row.line, Wait) else row.until or row.line.time
-        if reached >= time:
+        if reached >= moment:
             return position
     return len(rows) - 1 if rows else None

@@ -1,7 +1,6 @@
 """Puts the fields that a write has changed into few words, as in ``spec.replicas: 1 -> 3``."""
 
 from collections.abc import Iterable
-from itertools import islice
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
@@ -12,7 +11,6 @@ from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apiserver.trace.differences import Difference, differences
 from crdkit.apiserver.trace.lines import ChangeLine, Request
 
-_MAX_FIELDS: Final = 200
 _MAX_VALUE_LENGTH: Final = 60
 _MAX_OLD_LENGTH: Final = 44
 _CONTEXT_LENGTH: Final = 12
@@ -31,7 +29,7 @@ class Field(NamedTuple):
 
 def changed_fields(change: ChangeLine) -> list[Field]:
     """Return the fields that an update has changed, or those of a new object, with its metadata last."""
-    found = list(islice(filter(_is_informative, differences(change.previous, change.object)), _MAX_FIELDS))
+    found = list(filter(_is_informative, differences(change.previous, change.object)))
     if change.operation == "create":
         found.sort(key=lambda difference: difference.path.is_within(METADATA))
     return [Field(paths.format_path(path), old, new) for path, old, new in found]

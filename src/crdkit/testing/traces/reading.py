@@ -78,8 +78,8 @@ def read(path: Path, advance: Callable[[int], object] | None = None) -> list[Sec
 
     ``advance`` is called after each line, with the number of MiB that it has completed.
     """
-    if 0 < path.stat().st_size < len(HEADER) and HEADER.startswith(path.read_bytes()):
-        raise InvalidTrace(f"{path}: {_CUT_AT_START}")
+    if path.stat().st_size < len(HEADER) and HEADER.startswith(start := path.read_bytes()):
+        raise InvalidTrace(f"{path}: {_CUT_AT_START if start else 'the file is empty'}")
     if not is_trace(path):
         raise InvalidTrace(f"{path} is not a trace of crdkit")
     if path.stat().st_size > MAX_FILE_BYTES:
@@ -123,6 +123,8 @@ def parse(lines: Iterable[bytes]) -> list[Section]:
     objects: dict[str, ObjectJson] = {}
     with paused_garbage_collection():
         for number, data in enumerate(lines, 2):
+            if data.isspace():
+                continue
             if not data.endswith(b"\n"):
                 _add_unfinished(sections)
                 break

@@ -89,6 +89,8 @@ class Summary(NamedTuple):
     waits: Sequence[Period]
     topics: Sequence[Topic]
     omissions: Sequence[str]
+    asserted: Fact | None = None
+    """The fact about the last read before any cleanup."""
 
 
 class _Rank(NamedTuple):
@@ -127,7 +129,8 @@ def summarize(sections: Sequence[Section]) -> Summary:
         omissions.append(f"rejections and Events that continue from before this test ({leftovers:,})")
     if not all(section.is_complete for section in sections):
         omissions.append("what happened after the trace was cut off, as when a server is killed")
-    return Summary(periods, [topic for topic in topics if topic.facts], omissions)
+    asserted = reads[last_reads.index(_asserted(last_reads))].fact if reads else None
+    return Summary(periods, [topic for topic in topics if topic.facts], omissions, asserted)
 
 
 def _longest(periods: Sequence[Period]) -> list[Period]:
