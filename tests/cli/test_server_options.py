@@ -18,7 +18,7 @@ from tests.support.connection import connected
         ("--service-cluster-ip-range=nowhere", "--service-cluster-ip-range"),
         ("--service-cluster-ip-range=10.0.0.0/24,10.1.0.0/24", "at most one range of each IP family"),
         ("--service-node-port-range=9-1", "expected a port range"),
-        ("--disable-admission-plugins=Typo", "are unknown: Typo"),
+        ("--disable-admission-plugins=Typo", "admission plugins are unknown"),
         ("--enable-admission-plugins=AlwaysDeny", "are not implemented"),
         ("--enable-admission-plugins=EventRateLimit", "are not implemented: EventRateLimit"),
     ],

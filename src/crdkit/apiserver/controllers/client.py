@@ -52,8 +52,9 @@ class Client:
     async def write(
         self, verb: str, kind: BuiltinKind, obj: JsonObject, user: User, subresource: str = ""
     ) -> JsonObject:
-        """Create or update an object of a built-in kind, or a subresource of one, and return the response."""
-        metadata, resource = obj["metadata"], self._registry.resource_of(kind)
+        """Create or update an object or a subresource, and return the response. The kind may be a CRD's."""
+        metadata = obj["metadata"]
+        resource = self._registry.find(kind.group, kind.version, kind.plural) or self._registry.resource_of(kind)
         name = metadata["name"] if subresource or verb == "update" else ""
         request = self._request(verb, resource, metadata.get("namespace", ""), name, obj, user)
         request.subresource = subresource

@@ -1,5 +1,7 @@
 """The ResourceQuota admission plugin, which enforces the quotas of a namespace."""
 
+from __future__ import annotations
+
 import asyncio
 from typing import TYPE_CHECKING, Final, override
 from weakref import WeakValueDictionary
