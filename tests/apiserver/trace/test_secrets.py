@@ -68,14 +68,14 @@ def test_rejected_secrets_do_not_push_out_stored_ones(monkeypatch: pytest.Monkey
     monkeypatch.setattr(secrets, "MAX_BYTES", 100_000)
     values = known("stored-0-x")
     for number in range(100):
-        values.add_secret({"stringData": {"key": f"value-{number}-x"}}, is_stored=False)
-    assert PLACEHOLDER.sub("*", values.redactor().text("stored-0-x value-0-x value-99-x")) == "* value-0-x *"
+        values.add_secret({"stringData": {"key": f"{number:03}-{number:03}"}}, is_stored=False)
+    assert PLACEHOLDER.sub("*", values.redactor().text("stored-0-x 000-000 099-099")) == "* 000-000 *"
 
 
 def test_oldest_values_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(secrets, "MAX_BYTES", 50_000)
-    values = known(*(f"value-{number}-x" for number in range(100)))
-    assert values.redactor().text("value-0-x value-99-x").startswith("value-0-x (hidden ")
+    values = known(*(f"{number:03}-{number:03}" for number in range(100)))
+    assert values.redactor().text("000-000 099-099").startswith("000-000 (hidden ")
 
 
 @pytest.mark.parametrize(
@@ -188,8 +188,8 @@ def annotation(name: str, text: str) -> str:
     return secret["metadata"]["annotations"][name]
 
 
-@pytest.mark.parametrize("text", ["yes", "40", "password,ssh-key", "0.0.14", "2027-01-05T10:00:00Z", "", "basic-auth"])
-def test_an_annotation_of_a_secret_stays_if_it_is_a_setting(text: str) -> None:
+@pytest.mark.parametrize("text", ["yes", "40", "password,ssh-key", "0.0.14", "2027-01-05T10:00:00Z", ""])
+def test_an_annotation_of_a_secret_stays_if_it_is_a_scalar_or_lists_keys(text: str) -> None:
     assert annotation("secret-generator.example.com/type", text) == text
 
 
@@ -198,7 +198,8 @@ def test_an_annotation_of_a_secret_stays_if_it_is_a_setting(text: str) -> None:
     [
         *((name, "hunter") for name in ("previous-password", "password.example.com/admin", "example.com/mysql-root")),
         *((name, "hunter") for name in ("webhook", "old-password-and-name")),
-        *(("name", text) for text in ("correct-horse-battery", "db://app:hunter@db", "hunter2", "4711", "rose-bush")),
+        *(("name", text) for text in ("correct-horse-battery", "db://app:hunter@db", "hunter2", "4711", "sunshine")),
+        ("name", "rose-bush"),
     ],
 )
 def test_any_other_annotation_of_a_secret_is_hidden(name: str, text: str) -> None:
@@ -206,6 +207,6 @@ def test_any_other_annotation_of_a_secret_is_hidden(name: str, text: str) -> Non
 
 
 def test_large_files_do_not_crowd_out_the_password_of_a_url(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(secrets, "_MAX_ALL_PARTS", 20)
-    files = ("\n".join(f"password=word-{number}-{line}" for line in range(10)) for number in range(5))
+    monkeypatch.setattr(secrets, "_MAX_BLOBS", 20)
+    files = ("\n".join(f"password={number}{line}" + "x" * 60 for line in range(10)) for number in range(5))
     assert "tulip" not in known("db://app:tulip-nine@db", *files).redactor().text("login with tulip-nine")

@@ -181,7 +181,7 @@ def test_trace_has_the_failed_assertion_and_the_log_without_secrets(tmp_path: Pa
     assert plain.logs[0].lines == ["ERROR operator: cannot fly", "KeyError: 'wind'"]
     assert PLACEHOLDER.sub("*", secret.failure).splitlines()[1:3] == [
         'assert value == "another"',
-        r"AssertionError: assert '*\n...*' == 'another'",
+        "AssertionError: assert '*...*' == 'another'",
     ]
     assert secret.logs[0].lines[1:] == ["", "ERROR operator: done"]
     assert "xyzzy" not in (tmp_path / "trace.jsonl").read_text()

@@ -1,6 +1,7 @@
 """Encodes the lines and the logs of a trace without secrets. Each trace file and each summary is made of these."""
 
 from collections.abc import Callable, Iterable, Iterator
+from http import HTTPStatus
 from itertools import accumulate, chain, islice
 from pathlib import Path
 from typing import Final
@@ -141,16 +142,23 @@ def _without_secrets(lines: Iterable[bytes], redactor: Redactor) -> Iterator[byt
             if found < end:
                 yield _hidden_line(line, redactor)
                 found = redactor.find(data, end)
+            elif redactor.has_piece(line):
+                yield _hidden_line(line, redactor)
             else:
                 yield line
 
 
 def _hidden_line(line: bytes, redactor: Redactor) -> bytes:
     fields = json.decode(line)
+    redactor.add_terms(line, string_at(fields, "name") if fields.get("code") == HTTPStatus.NOT_FOUND else "")
     is_secret = string_at(fields, "key").startswith(SECRET.prefix)
     for name in ("object", "previous") if is_secret else ():
         redactor.secret(mapping_at(fields, name))
-    if is_secret and redactor.find(rest := json.encode(fields | {"key": ""})) == len(rest):
+    if (
+        is_secret
+        and redactor.find(rest := json.encode(fields | {"key": ""})) == len(rest)
+        and not redactor.has_piece(rest)
+    ):
         return json.encode(fields) + b"\n"  # This saves a search of each string.
     hidden = {name: value if name in _FIXED_FIELDS else redactor.strings(value) for name, value in fields.items()}
     if details := fields.get("details"):  # A value can span several lines of a program's output.

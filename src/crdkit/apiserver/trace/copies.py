@@ -8,12 +8,11 @@ RE2 searches for short pieces of all values at once, the *probes*, so the time g
 Where it finds one, the text is compared with that value in both directions, which also finds a copy that was cut.
 """
 
-import base64
 import re
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from functools import cache, cached_property, lru_cache, partial
+from functools import cached_property, lru_cache, partial
 from typing import Any, Final
 
 from crdkit.apiserver.trace import patterns
@@ -32,6 +31,7 @@ from crdkit.apiserver.trace.needles import (
     touches_ellipsis,
 )
 from crdkit.apiserver.trace.patterns import Alternatives
+from crdkit.apiserver.trace.readings import BYTE_LIST_SIGNS, NUMBER, byte_lists, decoded_numbers, in_base64
 
 _MIN_LETTERS: Final = 6
 """A value with fewer letters and digits is mostly punctuation, and each of its characters has to match."""
@@ -52,22 +52,8 @@ _LETTER: Final = re.compile(rb"[A-Za-z0-9]")
 _HEADS: Final = re.compile(rb"(?=(.{%d}))" % _MIN_REMNANT_LETTERS)
 _SHORT_ESCAPE: Final = re.compile(rb"\\(?:x[0-9a-f]{0,2}|u[0-9a-f]{0,4}|[nrt])|%[0-9A-F]{0,2}")
 _ESCAPE_END: Final = re.compile(rb"[nrtux]?[0-9a-fA-F]{0,4}")
-_BYTE_LIST: Final = re.compile(rb"\b(?:0x[0-9a-f]{1,2}+|[0-9]{1,3}+)(?>,? (?:0x[0-9a-f]{1,2}+|[0-9]{1,3}+)\b){5,}+")
-_NUMBER: Final = re.compile(rb"\w++")
-_BYTE_LIST_SIGNS: Final = (rb"[0-9](?:,? [0-9]{1,3}){5}", rb"[0-9a-f], 0x")
-SIGNS: Final = (rb"\.\.\.", rb"\xe2\x80\xa6", *_BYTE_LIST_SIGNS)
+SIGNS: Final = (rb"\.\.\.", rb"\xe2\x80\xa6", *BYTE_LIST_SIGNS)
 """The RE2 patterns for a text that can have a copy without any probe: one with an ellipsis, or a list of bytes."""
-
-
-@cache
-def _byte_lists() -> Alternatives:
-    return Alternatives(_BYTE_LIST_SIGNS)
-
-
-def _in_base64(value: bytes, alignment: int) -> bytes:
-    """Return the characters that depend only on a value, if it is encoded after ``alignment`` other bytes."""
-    encoded = base64.b64encode(bytes(alignment) + value)
-    return encoded[alignment and alignment + 1 : (alignment + len(value)) * 4 // 3]
 
 
 class Finder[T]:
@@ -78,7 +64,7 @@ class Finder[T]:
         exact = set()
         for value, label in values:
             for alignment in (None, 0, 1, 2):
-                data = value if alignment is None else _in_base64(value, alignment)
+                data = value if alignment is None else in_base64(value, alignment)
                 needle = Needle(data, label, alignment)
                 if needle.letters >= _MIN_LETTERS:
                     needles.setdefault(data, needle)
@@ -118,9 +104,9 @@ class Finder[T]:
         yield from self._in_text(data)
         yield from self._remnants(data)
         yield from self._middles(data)
-        for match in _BYTE_LIST.finditer(data, max(_byte_lists().first(data, 0) - 3, 0)):  # Go prints bytes as numbers.
-            numbers = list(_NUMBER.finditer(data, *match.span()))
-            decoded = bytes(int(number[0], 16 if b"x" in number[0] else 10) % 256 for number in numbers)
+        for match in byte_lists(data):
+            numbers = list(NUMBER.finditer(data, *match.span()))
+            decoded = decoded_numbers([number[0] for number in numbers])
             for start, end, label, _ in self._in_text(decoded):
                 yield Copy(numbers[start].start(), numbers[end - 1].end(), label)
             if touches_ellipsis(data, *match.span()):  # The number next to it may be cut too.

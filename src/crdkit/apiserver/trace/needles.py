@@ -9,12 +9,11 @@ from functools import cached_property
 from typing import Any, Final, NamedTuple
 
 from crdkit.apiserver.trace import patterns
-from crdkit.apiserver.trace.passwords import looks_generated
 
 PROBE_LETTERS: Final = 12
 """How many letters and digits have to agree before a text is compared further."""
 _MIN_PIECE_LETTERS: Final = 80
-"""How much of any value is a copy by itself. A shorter piece of a file can be a host name or a common line."""
+"""How much of any value is a copy by itself. A shorter piece can be a name, and is left to `pieces`."""
 _MAX_PLACES: Final = 32
 """How many places of one run are pursued in one gap."""
 _MAX_EDGE_BYTES: Final = 24
@@ -34,7 +33,7 @@ _REVERSED_DEBRIS: Final = re.compile(
 _BASE64: Final = re.compile(rb"[A-Za-z0-9+/]")
 _BASE64_END: Final = re.compile(rb"[\w+/]{0,4}+=*+")
 _ORDINARY_WORD: Final = re.compile(rb"[A-Za-z][a-z]{0,11}")
-_NO_TOKEN: Final = re.compile(rb"\s|://")
+_ENCODED: Final = re.compile(rb"[A-Za-z0-9+/]++=*+")
 _NAME_START: Final = re.compile(rb"\w[-.]")
 _NAME_REST: Final = re.compile(rb"[a-z]|-\w")
 
@@ -75,7 +74,7 @@ class Needle[T]:
         self.letters = count_letters(self.runs)
         self.is_word = alignment is None and _ORDINARY_WORD.fullmatch(data) is not None
         self.is_mostly_gaps = 2 * self.letters < len(data.translate(None, b" \t\r\n")) - PROBE_LETTERS
-        self._is_token = alignment is None and not _NO_TOKEN.search(data)
+        self._is_encoded = _ENCODED.fullmatch(data) is not None
         self._leading = data[: len(data) - len(data.lstrip(PUNCTUATION))]
         self._trailing = data[len(data.rstrip(PUNCTUATION)) :]
 
@@ -93,9 +92,7 @@ class Needle[T]:
         """Return whether a piece of the runs gives the value away, or all of them without its outer punctuation."""
         piece = self.runs[low : min(high, low + 2 * _MIN_PIECE_LETTERS)]
         is_whole = high - low == len(self.runs)
-        if count_letters(piece) >= _MIN_PIECE_LETTERS or (is_whole and piece.count(b" ") > 1):
-            return True
-        return (is_whole or self._is_token) and looks_generated(piece.replace(b" ", b"-").decode())
+        return self._is_encoded or count_letters(piece) >= _MIN_PIECE_LETTERS or (is_whole and piece.count(b" ") > 1)
 
     def with_start(self, data: bytes, start: int) -> int | None:
         """Return where a copy begins whose first run is at ``start``, or None if its punctuation is not there."""

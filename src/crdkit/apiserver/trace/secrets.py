@@ -8,7 +8,6 @@ is, so that a test can assert on it.
 from __future__ import annotations
 
 import base64
-import enum
 import hashlib
 import os
 import re
@@ -21,14 +20,17 @@ from itertools import chain, islice, zip_longest
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakSet
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at
+from crdkit.apiserver.trace.names import COMMON_WORDS, PUBLIC, WORD, Names, may_be_in_name
 
 if TYPE_CHECKING:
     from crdkit.apiserver.trace.copies import Finder
     from crdkit.apiserver.trace.needles import Copy
     from crdkit.apiserver.trace.patterns import Alternatives
+    from crdkit.apiserver.trace.pieces import Pieces
 
 # ruff: noqa: PLC0415 (the search is loaded only when there is text to hide, to keep start-up fast)
 
@@ -40,24 +42,21 @@ PLACEHOLDER: Final = re.compile(r"\(hidden(?: \w+)?\)")
 """Matches the text that stands for a hidden value."""
 _VALUE_BYTES: Final = 6000
 """The cost of a value apart from its text, which is about its share of the patterns that find the values."""
-_COMMON_WORDS: Final = frozenset(b"secret secrets password username database default example localhost system".split())
-"""What the Secrets of tests often hold. Hiding these words in every name and message would protect nothing."""
-_SWITCHES: Final = frozenset([b"enabled", b"disabled", b"required", b"optional"])
-"""What follows a key such as ``require-token`` in a configuration file, and is no password."""
-_WORD: Final = re.compile(r"[A-Za-z][a-z]{5,11}")
-"""Matches a value that may be an ordinary word, such as a user's name."""
 _MAX_UNENCODED_BYTES: Final = 48
 """The size of 64 characters of base64 after decoding. A longer text is unlikely to be a password."""
-_MAX_NAMES: Final = 10_000
 _MAX_KEYS: Final = 1000
 """How many values of one Secret are remembered, so that its write does not hold up other clients."""
-_MAX_PARTS: Final = 200
-"""How many passwords are taken from one value."""
-_MAX_ALL_PARTS: Final = 10_000
+_MAX_BLOBS: Final = 10_000
+_MAX_CLEAN_STRINGS: Final = 20_000
 _MAX_CACHED_LENGTH: Final = 4096
 _KEY: Final = os.urandom(32)
 """The key of the hash in a placeholder. With it, a placeholder does not help to guess its value."""
 
+_VALUE: Final = "value"
+_PLAIN_TOKEN: Final = re.compile(rb"[\w.-]+")
+_TIME: Final = re.compile(r"\d{4}-\d\d-\d\dT[\d:.+Z-]{8,24}")
+_SCALAR: Final = re.compile(rf"(?i:true|false|yes|no)|\d{{1,3}}|v?\d{{1,3}}(?:\.\d{{1,3}}){{2}}|{_TIME.pattern}")
+"""Matches a switch, a small number, a version or a time."""
 _SECRET_KIND: Final = re.compile(rb'kind\\++":\\++"Secret\\')
 _QUOTED_OBJECT: Final = re.compile(rb'(?<=Invalid value: )\\*+"\{(?:[^\n]*\}\\*+"|[^\n]*+)')
 """Matches the whole object in the error for a patch that cannot be decoded."""
@@ -83,80 +82,43 @@ _SIGNS: Final = (*_CREDENTIAL_SIGNS, b"Invalid value: ", b'"key":"/registry/secr
 """The RE2 patterns for a text that may have something to hide, whichever values are known."""
 
 
-class _Sort(enum.StrEnum):
-    """What a remembered text is."""
-
-    VALUE = "value"
-    PASSWORD = "password"  # noqa: S105 (not one itself)
-    """A value whose key says that it is a password."""
-    PART = "part"
-    """A password inside a value."""
-    NAME = "name"
-    """The name of an object."""
-    NAME_PART = "name part"
-    """An ordinary word in such a name."""
-    PUBLIC = "public"
-    """An ordinary word that is a whole name, or the name of a Service."""
-
-
-class _Value(NamedTuple):
-    sort: _Sort
-    data: bytes
-
-
-def _size_of(value: _Value) -> int:
-    return len(value.data) + _VALUE_BYTES
-
-
-class _Names:
-    """The names of objects. A value that only repeats one is no secret, and hiding it would make a trace unreadable."""
-
-    def __init__(self) -> None:
-        self.by_sort: dict[_Sort, set[bytes]] = {sort: set() for sort in (_Sort.NAME, _Sort.NAME_PART, _Sort.PUBLIC)}
-
-    def add(self, sort: _Sort, name: bytes) -> None:
-        if len(self.by_sort[sort]) < _MAX_NAMES:
-            self.by_sort[sort].add(name)
-
-    def has(self, value: _Value) -> bool:
-        sort, data = value
-        if sort is _Sort.PART and data.partition(b".")[0] in self.by_sort[_Sort.NAME]:
-            return True
-        is_name_part = sort is not _Sort.PASSWORD and data.lower() in self.by_sort[_Sort.NAME_PART]
-        return is_name_part or data in self.by_sort[_Sort.PUBLIC]
+def _size_of(value: bytes) -> int:
+    return len(value) + _VALUE_BYTES
 
 
 class _Group:
     """Some values that are searched for together. Nothing is compiled until there is a text to search."""
 
-    def __init__(self, values: Iterable[_Value], names: _Names) -> None:
+    def __init__(self, values: Iterable[bytes], names: Names, tokens: Sequence[bytes]) -> None:
         self.values = list(values)
-        self._names = names
+        self._tokens = tokens
+        self.names = names
 
     @cached_property
-    def finder(self) -> Finder[_Value]:
+    def finder(self) -> Finder[bytes]:
         from crdkit.apiserver.trace.copies import Finder
+        from crdkit.apiserver.trace.pieces import blobs_in
 
-        # Each value gets its first part before any gets its second, so large files cannot crowd out a URL's password.
-        rounds = zip_longest(*(_parts(value.data) for value in reversed(self.values)))
-        parts = islice(filter(None, chain.from_iterable(rounds)), _MAX_ALL_PARTS)
-        return Finder((value.data, value) for value in (*self.values, *parts) if not self._names.has(value))
+        # Each value gets its first blob before any gets its second, so large files cannot crowd out a token.
+        rounds = zip_longest(*map(blobs_in, reversed(self.values)))
+        blobs = islice(filter(None, chain.from_iterable(rounds)), _MAX_BLOBS)
+        return Finder((value, value) for value in (*self.values, *blobs) if not self.names.is_public(value))
 
-    def copies(self, data: bytes) -> Iterator[Copy[_Value]]:
+    @cached_property
+    def pieces(self) -> Pieces:
+        from crdkit.apiserver.trace.pieces import Pieces
+
+        # Every server has tokens, and with no pieces a run without Secrets saves this search.
+        whole = {token for token in self._tokens if _PLAIN_TOKEN.fullmatch(token)}
+        return Pieces(value for value in self.values if value not in whole and not WORD.fullmatch(value))
+
+    def copies(self, data: bytes) -> Iterator[Copy[bytes]]:
         # An object with the name may have been created since the values were compiled.
-        return (copy for copy in self.finder.copies(data) if not (copy.label and self._names.has(copy.label)))
-
-
-def _parts(data: bytes) -> list[_Value]:
-    from crdkit.apiserver.trace.passwords import passwords_in
-
-    found = (part.encode(errors="replace") for part in passwords_in(data.decode(errors="replace")))
-    parts = (part for part in found if part != data and _may_be_secret(part) and part not in _SWITCHES)
-    return [_Value(_Sort.PART, part) for part in islice(parts, _MAX_PARTS)]
+        return (copy for copy in self.finder.copies(data) if not (copy.label and self.names.is_public(copy.label)))
 
 
 def _may_be_secret(data: bytes) -> bool:
-    return len(data) >= MIN_LENGTH and data[:20].lower() not in _COMMON_WORDS
+    return len(data) >= MIN_LENGTH and data[:20].lower() not in COMMON_WORDS
 
 
 @cache
@@ -187,10 +149,34 @@ class Redactor:
         self._style = style
         # The same strings are in each version of an object. The cache has no reference to self, and is freed with it.
         self._cached = lru_cache(maxsize=4096)(partial(_hidden, groups, style))
+        self._names = list({id(group.names): group.names for group in groups}.values())
+        self._name_count = 0
+        self._clean: set[bytes] = set()
 
     def find(self, data: bytes, position: int = 0) -> int:
-        """Return the next place in some JSON or text that may have to be hidden, or its length if there is none."""
+        """Return the next place in some JSON that may have to be hidden, or its length. See also `has_piece`."""
         return min([_signs().first(data, position), *(group.finder.first(data, position) for group in self._groups)])
+
+    def has_piece(self, data: bytes) -> bool:
+        """Return whether a string in some JSON may have a piece of a value. `find` sees only whole values."""
+        if not (pieces := _pieces_of(self._groups)):
+            return False
+        from crdkit.apiserver.trace.pieces import shared
+
+        strings = set(data.replace(b"\\\\", b"\\u005c").replace(b'\\"', b"\\u0022").split(b'"')[1::2]) - self._clean
+        if len(self._clean) > _MAX_CLEAN_STRINGS:
+            self._clean = set()
+        text = b"\0".join(strings)
+        if shared(text, pieces, partial(_is_name, self._names, text)):
+            return True
+        self._clean.update(string for string in strings if len(string) <= _MAX_CACHED_LENGTH)
+        return False
+
+    def add_terms(self, data: bytes, name: str = "") -> None:
+        """Let the keys and the types in some compact JSON, and a name, stay readable where a value has them inside."""
+        for names in self._names:
+            names.add_terms(data)
+            names.add_labels(name.encode(errors="replace"))
 
     def text(self, text: str, *, keeps_lines: bool = False) -> str:
         """Return a text without its secrets. With ``keeps_lines``, the line breaks in one follow its placeholder."""
@@ -198,6 +184,9 @@ class Redactor:
             return text
         if keeps_lines or len(text) > _MAX_CACHED_LENGTH:
             return _hidden(self._groups, self._style, text, keeps_lines=keeps_lines)
+        if (count := sum(map(len, self._names))) != self._name_count and self._cached(text) != text:
+            self._name_count = count  # What was hidden may be a name by now.
+            self._cached.cache_clear()
         return self._cached(text)
 
     def is_in(self, text: str) -> bool:
@@ -207,10 +196,14 @@ class Redactor:
     def strings(self, value: Json, kept: Sequence[str] = ()) -> Json:
         """Return JSON without the secrets in its strings, except under the keys that are ``kept``.
 
-        Keys stay, since a password can be a word such as ``status``.
+        Keys stay, since a password can be a word such as ``status``. So do the words in a container's name and image.
         """
         if isinstance(value, dict):
-            return {name: item if name in kept else self.strings(item, kept) for name, item in value.items()}
+            result = {name: item if name in kept else self.strings(item, kept) for name, item in value.items()}
+            for name in ("name", "image") if "image" in value else ():
+                if isinstance(text := value.get(name), str) and result[name] != text:
+                    result[name] = _hidden(self._groups, self._style, text, is_name=True)
+            return result
         if isinstance(value, list | tuple):
             return [self.strings(item, kept) for item in value]
         return self.text(value) if isinstance(value, str) else value
@@ -218,10 +211,8 @@ class Redactor:
     def secret(self, obj: JsonObject) -> None:
         """Hide all values of a Secret in place, however short, and its annotations.
 
-        An annotation can have a copy, a hash or an earlier password. It stays only if it is a setting or lists keys.
+        An annotation can have a copy, a hash or an earlier password. It stays only if it is a scalar or lists keys.
         """
-        from crdkit.apiserver.trace.passwords import is_setting
-
         data = mapping_at(obj, "data")
         copies = set()
         for name, value in data.items():
@@ -230,9 +221,9 @@ class Redactor:
                 copies |= {value, decoded.decode(errors="replace")}
                 data[name] = _placeholder(decoded, self._style.has_digests)
         annotations = mapping_at(obj, "metadata", "annotations")
-        keys = {"", *data, *map(bytes.decode, _COMMON_WORDS)}
+        keys = {"", *data, *map(bytes.decode, COMMON_WORDS)}
         for name, text in annotations.items():
-            is_plain = is_setting(name, text) or keys.issuperset(text.split(","))
+            is_plain = _SCALAR.fullmatch(text) or keys.issuperset(text.split(","))
             if not PLACEHOLDER.fullmatch(text) and (not is_plain or any(copy and copy in text for copy in copies)):
                 annotations[name] = _placeholder(text.encode(errors="replace"), self._style.has_digests)
 
@@ -241,13 +232,41 @@ def _placeholder(value: bytes, has_digest: bool) -> str:
     return f"(hidden {hashlib.blake2b(value, key=_KEY, digest_size=4).hexdigest()})" if has_digest else "(hidden)"
 
 
-def _hidden(groups: Sequence[_Group], style: _Style, text: str, *, keeps_lines: bool = False) -> str:
+def _pieces_of(groups: Sequence[_Group]) -> list[Pieces]:
+    return [group.pieces for group in groups if group.pieces]
+
+
+def _is_name(names: Iterable[Names], data: bytes, start: int, end: int) -> bool:
+    return any(some.cover(data, start, end) for some in names)
+
+
+def _found(groups: Sequence[_Group], data: bytes, *, is_name: bool) -> list[tuple[int, int, bytes, bool]]:
+    """Return the start, the end and the value of each secret in a text, and whether it is in base64."""
+    from crdkit.apiserver.trace.pieces import shared
+
+    def stays(start: int, end: int) -> bool:
+        if is_name and may_be_in_name(data[start:end]):
+            return True
+        return _is_name((group.names for group in groups), data, start, end)
+
+    copies = (copy for group in groups for copy in group.copies(data))
+    found = [(start, end, label or data[start:end], is_encoded) for start, end, label, is_encoded in copies]
+    if is_name:
+        found = [span for span in found if not WORD.fullmatch(data, span[0], span[1])]
+    # Of equal spans, the first names the placeholder. JSON in base64 is a known value, though it looks like a token.
+    spans = list(_credentials(data))
+    is_whole = any(end - start == len(data) for start, end, _, _ in found)
+    if not is_whole and not _TIME.fullmatch(data[:50].decode("latin-1")):  # The readers of a trace parse its times.
+        spans += shared(data, _pieces_of(groups), stays)
+    return found + [(start, end, data[start:end], False) for start, end in spans]
+
+
+def _hidden(
+    groups: Sequence[_Group], style: _Style, text: str, *, keeps_lines: bool = False, is_name: bool = False
+) -> str:
     """Return a text with one placeholder for each series of copies that overlap or touch."""
     data = text.encode(errors="replace")
-    copies = (copy for group in groups for copy in group.copies(data))
-    found = [(start, end, label.data if label else data[start:end], encoded) for start, end, label, encoded in copies]
-    # Of equal spans, the first names the placeholder. JSON in base64 is a known value, though it looks like a token.
-    found += [(start, end, data[start:end], False) for start, end in _credentials(data)]
+    found = _found(groups, data, is_name=is_name)
     if not found:
         return text
     spans: list[tuple[int, int, bytes, bool]] = []
@@ -288,13 +307,13 @@ class SecretValues:
 
     def __init__(self, tokens: Iterable[str] = (), *, has_digests: bool = True) -> None:
         encoded = (token.encode(errors="replace") for token in tokens)
-        self._tokens = [_Value(_Sort.PASSWORD, token) for token in encoded if len(token) >= MIN_LENGTH]
+        self._tokens = [token for token in encoded if len(token) >= MIN_LENGTH]
         self._has_digests = has_digests
-        self._names = _Names()
-        self._values: dict[_Value, bool] = {}
+        self._names = Names()
+        self._values: dict[bytes, bool] = {}
         """The values, and whether each has been added since `mark`."""
-        self._pinned: set[_Value] = set()
-        self._unstored: set[_Value] = set()
+        self._pinned: set[bytes] = set()
+        self._unstored: set[bytes] = set()
         """The values that only rejected writes have had. A client needs no permission to add these."""
         self.has_additions = False
         """Whether any value has been added since `mark`."""
@@ -333,7 +352,7 @@ class SecretValues:
                 groups, values = list(self._groups), self._ungrouped
                 while groups and len(groups[-1].values) <= len(values):
                     values = [*groups.pop().values, *values]
-                self._groups = [*groups, _Group(values, self._names)] if values else groups
+                self._groups = [*groups, _Group(values, self._names, self._tokens)] if values else groups
                 self._ungrouped = []
                 self._redactor = Redactor(self._groups, _Style(self._has_digests))
             return self._groups, self._redactor
@@ -342,32 +361,34 @@ class SecretValues:
         """Return a redactor for the values that are known now. It is the same one until more become known."""
         return self._groups_and_redactor()[1]
 
-    def add_name(self, name: str, *, is_host: bool = False) -> None:
-        """Remember the name of an object. An ordinary word that names an object is public, even if a Secret has it.
+    def add_name(self, path: str, *, is_host: bool = False) -> None:
+        """Remember the name of an object, or its key. An ordinary word that names one is public, even if it is a value.
 
         So is any name that ``is_host``. The Secret of a database often has its Service, as in ``host: orders-rw``.
-        A word in a longer name is public unless it is a password.
         """
-        data = name.encode(errors="replace")
+        data = path.encode(errors="replace")
+        name = data.rpartition(b"/")[2]
         with _lock:
-            self._names.add(_Sort.PUBLIC if is_host or _WORD.fullmatch(name) else _Sort.NAME, data)
-            for word in data.replace(b".", b"-").split(b"-"):
-                if len(word) >= MIN_LENGTH and word.isalpha() and _WORD.fullmatch(word.decode()):
-                    self._names.add(_Sort.NAME_PART, word)
+            self._names.add_labels(data)
+            if is_host or WORD.fullmatch(name):
+                self._names.add(PUBLIC, [name])
+
+    def add_terms(self, data: bytes) -> None:
+        """Remember the keys and the kind of an object in compact JSON. They stay readable unless they are a value."""
+        with _lock:
+            self._names.add_terms(data)
 
     def add_secret(self, secret: Json, *, is_stored: bool = True) -> None:
         """Remember the values of a Secret or of a patch for one, which need not be valid."""
-        from crdkit.apiserver.trace.passwords import is_password_key
-
         # The user in postgres-credentials is often postgres, and the Secret of a token has the name of its namespace.
         public = "/".join(string_at(secret, "metadata", name) for name in ("namespace", "name"))
-        for key, data in _with_unencoded(islice(_values(secret), _MAX_KEYS)):
+        if is_stored:
+            self.add_terms(json.encode(dict.fromkeys(islice(mapping_at(secret, "data"), _MAX_KEYS))))
+        for data in _with_unencoded(islice(_values(secret), _MAX_KEYS)):
             if _may_be_secret(stripped := data.strip()) and stripped not in public.encode(errors="replace"):
-                self._add(
-                    _Value(_Sort.PASSWORD if is_password_key(key) else _Sort.VALUE, stripped), is_stored=is_stored
-                )
+                self._add(stripped, is_stored=is_stored)
 
-    def _add(self, value: _Value, *, is_stored: bool = True) -> None:
+    def _add(self, value: bytes, *, is_stored: bool = True) -> None:
         with _lock:
             is_new = value not in self._values
             self._values[value] = self.has_additions = True
@@ -400,18 +421,17 @@ class SecretValues:
     def exported(self) -> set[tuple[str, str]]:
         """Return all values and names in a form for JSON, from which `add_exported` restores them."""
         with _lock:
-            names = [(sort, name) for sort, names in self._names.by_sort.items() for name in names]
-            return {(sort.value, data.decode("latin-1")) for sort, data in (*self._tokens, *self._values, *names)}
+            by_sort = {_VALUE: [*self._tokens, *self._values], **self._names.by_sort}
+            return {(sort, data.decode("latin-1")) for sort, items in by_sort.items() for data in list(items)}
 
     def add_exported(self, items: Iterable[Sequence[str]]) -> None:
         """Remember what another process has `exported`."""
         with _lock:
-            for name, text in items:
-                sort = _Sort(name)
-                if sort in self._names.by_sort:
-                    self._names.add(sort, text.encode("latin-1"))
+            for sort, text in items:
+                if sort == _VALUE:
+                    self._add(text.encode("latin-1"))
                 else:
-                    self._add(_Value(sort, text.encode("latin-1")))
+                    self._names.add(sort, [text.encode("latin-1")])
 
 
 def redactor_for_manifests(manifests: Iterable[JsonObject]) -> Redactor:
@@ -419,6 +439,7 @@ def redactor_for_manifests(manifests: Iterable[JsonObject]) -> Redactor:
     values = SecretValues(has_digests=False)
     for manifest in manifests:
         values.add_name(string_at(manifest, "metadata", "name"))
+        values.add_terms(json.encode(manifest))
         if manifest.get("kind") == "Secret":
             values.add_secret(manifest)
     return values.redactor()
@@ -454,8 +475,8 @@ def redactor_for_process(*, has_digests: bool = True, marks_base64: bool = False
     return Redactor(groups, _Style(has_digests, marks_base64))
 
 
-def _values(secret: Json) -> Iterator[tuple[str, bytes]]:
-    """Yield the keys and decoded values of a Secret or a patch. What should be base64 and is not counts as written."""
+def _values(secret: Json) -> Iterator[bytes]:
+    """Yield the decoded values of a Secret or a patch. What should be base64 and is not counts as written."""
     if isinstance(secret, list):
         fields = [
             (string_at(step, "path").split("/")[1:], step.get("value")) for step in secret if isinstance(step, dict)
@@ -463,20 +484,20 @@ def _values(secret: Json) -> Iterator[tuple[str, bytes]]:
     else:
         fields = [([name], value) for name, value in secret.items()] if isinstance(secret, dict) else []
     for path, content in fields:
-        for inner, value in paths.scalars(content) if path[:1] in (["data"], ["stringData"]) else ():
+        for _, value in paths.scalars(content) if path[:1] in (["data"], ["stringData"]) else ():
             is_encoded = path[0] == "data" and isinstance(value, str)
-            yield str([*path, *inner][-1]), _decoded(value) if is_encoded else str(value).encode(errors="replace")
+            yield _decoded(value) if is_encoded else str(value).encode(errors="replace")
 
 
-def _with_unencoded(values: Iterable[tuple[str, bytes]]) -> Iterator[tuple[str, bytes]]:
-    """Yield some keys and values, and also the base64 of each value that may be a password which nobody has encoded.
+def _with_unencoded(values: Iterable[bytes]) -> Iterator[bytes]:
+    """Yield some values, and also the base64 of each value that may be a password which nobody has encoded.
 
     Such a password can be valid base64 by chance, and then decodes to noise.
     """
-    for key, data in values:
-        yield key, data
+    for data in values:
+        yield data
         if len(data) <= _MAX_UNENCODED_BYTES and len(data) % 3 == 0 and not data.isascii():
-            yield key, base64.b64encode(data)
+            yield base64.b64encode(data)
 
 
 def _decoded(value: str) -> bytes:

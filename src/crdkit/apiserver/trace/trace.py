@@ -135,7 +135,7 @@ class Trace:
         if event.value and event.key.startswith(SECRET.prefix):
             self.secrets.add_secret(json.decode(event.value))
         if event.previous is None:
-            self.secrets.add_name(event.key.rpartition("/")[2], is_host=event.key.startswith(_SERVICE.prefix))
+            self.secrets.add_name(event.key, is_host=event.key.startswith(_SERVICE.prefix))
         if not event.value and len(self._deleted) < _MAX_HASHES:
             self._deleted.add(hash(event.key))
         change = self._unclaimed[event.revision] = ChangeEntry(event)
