@@ -93,7 +93,7 @@ def test_the_name_of_a_missing_object_stays_readable() -> None:
     assert exported(known("config=orders-settings"), code=404, name="orders-settings")["name"] == "orders-settings"
 
 
-@pytest.mark.parametrize("password", ["Password!", "orders-db-9", "secret orders"])
+@pytest.mark.parametrize("password", ["Password!", "orders-db-9", "secret orders", "cluster"])
 def test_a_password_that_has_a_name_is_hidden_whole(password: str) -> None:
     values = known(f"db://app:{password}@db")
     values.add_name("orders-db")

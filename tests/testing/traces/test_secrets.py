@@ -202,3 +202,14 @@ def test_values_of_rejected_updates_and_selectors(
     assert "rejected with 422: data.password (patch by " in output()
     for value in (PASSWORD, "hunter2", "x7q"):
         assert_hidden(value, output())
+
+
+def test_container_that_a_secret_names_stays_readable(server: Server, output: Callable[[], str]) -> None:
+    spec = {"containers": [{"name": "postgres", "image": "postgres:16", "args": ["Tiger2024"]}]}
+    data = {"user": "postgres", "url": "jdbc:oracle:thin:scott/Tiger2024@db"}
+    server.apply(
+        [secret(stringData=data), {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": spec}]
+    )
+    assert '"name":"postgres"' in output()
+    assert '"image":"postgres:16"' in output()
+    assert_hidden("Tiger2024", output())

@@ -16,8 +16,8 @@ _MAX_LENGTH: Final = 253
 _LABEL: Final = re.compile(rb"[\w-]++")
 """Matches a name, or what stands between its dots and slashes."""
 _LABEL_BYTES: Final = bytes(byte for byte in range(128) if _LABEL.match(bytes([byte])))
-_CLUSTER_DOMAIN: Final = (b"svc", b"cluster", b"local")
-_PORT: Final = re.compile(rb":[0-9]{2,5}+\b")
+_HOST_END: Final = re.compile(rb"(?:\.svc(?:\.cluster\.local)?|:[0-9]{2,5}+)\b")
+"""Matches what follows the name of a Service in an address."""
 _SEPARATORS: Final = b"./:=,{}[]\"' "
 _CODE: Final = re.compile(rb"(?<![A-Za-z0-9])(?!v\d(?:alpha|beta))(?=[A-Za-z]*+[0-9])[A-Za-z0-9]{6}")
 """Matches a word with digits. If an operator has made a name of a password, this much of it is still hidden."""
@@ -29,7 +29,7 @@ class Names:
     """Some names. They only grow, so their number shows whether any has been added."""
 
     def __init__(self) -> None:
-        self.by_sort: dict[str, set[bytes]] = {NAME: set(_CLUSTER_DOMAIN), PUBLIC: set()}
+        self.by_sort: dict[str, set[bytes]] = {NAME: set(), PUBLIC: set()}
         """Each label of a name, and the names that stay readable even if they are the whole value of a Secret."""
 
     def __len__(self) -> int:
@@ -65,7 +65,7 @@ class Names:
             before[len(before.rstrip(_LABEL_BYTES)) :] + piece + after[: len(after) - len(after.lstrip(_LABEL_BYTES))]
         )
         names = self.by_sort[NAME]
-        labels = _LABEL.findall(_PORT.sub(b"", whole))
+        labels = _LABEL.findall(_HOST_END.sub(b"", whole))
         if not labels or not all(label in names or label.lower() in COMMON_WORDS for label in labels):
             return False
         return all(label.strip(b"-") in names for label in _LABEL.findall(piece) if _CODE.search(label))
