@@ -89,8 +89,11 @@ def test_objects_kinds_fields_and_keys_stay_readable() -> None:
     assert exported(values, object=obj, message=message) == {"object": obj, "message": message}
 
 
-def test_the_name_of_a_missing_object_stays_readable() -> None:
-    assert exported(known("config=orders-settings"), code=404, name="orders-settings")["name"] == "orders-settings"
+def test_a_password_that_a_client_has_taken_for_a_name_stays_hidden() -> None:
+    assert exported(known("db://app:xkqzjwvbrtpl@db"), code=404, name="xkqzjwvbrtpl")["name"] == "•"
+    values = known("TOKEN=hq7w2n9x4kd8")
+    values.add_name("hq7w2n9x4kd8")
+    assert starred(values, "got hq7w2n9x4kd8") == "got •"
 
 
 @pytest.mark.parametrize("password", ["Password!", "orders-db-9", "secret orders", "cluster"])

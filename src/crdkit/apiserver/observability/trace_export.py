@@ -1,7 +1,6 @@
 """Encodes the lines and the logs of a trace without secrets. Each trace file and each summary is made of these."""
 
 from collections.abc import Callable, Iterable, Iterator
-from http import HTTPStatus
 from itertools import accumulate, chain, islice
 from pathlib import Path
 from typing import Final
@@ -150,7 +149,7 @@ def _without_secrets(lines: Iterable[bytes], redactor: Redactor) -> Iterator[byt
 
 def _hidden_line(line: bytes, redactor: Redactor) -> bytes:
     fields = json.decode(line)
-    redactor.add_terms(line, string_at(fields, "name") if fields.get("code") == HTTPStatus.NOT_FOUND else "")
+    redactor.add_terms(line)
     is_secret = string_at(fields, "key").startswith(SECRET.prefix)
     for name in ("object", "previous") if is_secret else ():
         redactor.secret(mapping_at(fields, name))

@@ -42,8 +42,8 @@ class Names:
             self.by_sort[sort].update(names)
 
     def add_labels(self, name: bytes) -> None:
-        """Remember the labels of a name or a path."""
-        self.add(NAME, _LABEL.findall(name))
+        """Remember the labels of a name or a path, apart from a single word with digits, which may be a password."""
+        self.add(NAME, [label for label in _LABEL.findall(name) if not (label.isalnum() and _CODE.search(label))])
 
     def add_terms(self, json: bytes) -> None:
         """Remember the keys and the types in some compact JSON."""

@@ -172,11 +172,10 @@ class Redactor:
         self._clean.update(string for string in strings if len(string) <= _MAX_CACHED_LENGTH)
         return False
 
-    def add_terms(self, data: bytes, name: str = "") -> None:
-        """Let the keys and the types in some compact JSON, and a name, stay readable where a value has them inside."""
+    def add_terms(self, data: bytes) -> None:
+        """Let the keys and the types in some compact JSON stay readable where a value has them inside."""
         for names in self._names:
             names.add_terms(data)
-            names.add_labels(name.encode(errors="replace"))
 
     def text(self, text: str, *, keeps_lines: bool = False) -> str:
         """Return a text without its secrets. With ``keeps_lines``, the line breaks in one follow its placeholder."""
