@@ -143,6 +143,20 @@ def test_escalate_is_used_in_place_of_the_permissions_that_are_granted(server):
     assert (flat(check.used), check.missing) == (["create clusterroles", "escalate clusterroles"], [])
 
 
+def test_a_user_who_holds_what_it_grants_does_not_need_escalate(server):
+    grant(server, {"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]})
+    role = {"metadata": {"name": "a"}, "rules": [READ_PODS]}
+    assert send(server, "POST", f"/apis/{RBAC}/v1/clusterroles", role) == 201
+    (generated_role,) = yaml.safe_load_all(server.minimal_role(user=USER))
+    assert [rule["verbs"] for rule in generated_role["rules"]] == [["get"], ["create"]]
+
+
+def test_a_denied_apply_lacks_create_too(server):
+    headers = {"Content-Type": "application/apply-patch+yaml"}
+    assert send(server, "PATCH", "/api/v1/namespaces/ops/configmaps/a?fieldManager=a", {"a": 1}, **headers) == 403
+    assert flat(server.check_role(USER).missing) == ["create configmaps", "patch configmaps"]
+
+
 def test_a_websocket_to_a_pod_needs_create_and_impersonation_counts_for_its_sender(server):
     send(server, "GET", "/api/v1/namespaces/default/pods/a/exec")
     assert flat(server.check_role(USER).missing) == ["create pods/exec", "get pods/exec"]

@@ -85,7 +85,8 @@ class EscalationChecker:
         """Return whether a user may grant anything. ``granted`` is None if holding some rules would not be enough."""
         is_master = MASTERS in user.groups
         has_exemption = not is_master and (await self._authorizer.authorize(user, exemption)).allowed
-        if has_exemption or granted is None:
+        granted = None if granted is None else list(granted)
+        if granted is None or (has_exemption and await self._explain_missing(user, exemption.namespace, granted)):
             self._on_needs([Need.of(exemption, "to grant permissions")])
         else:  # That is the smaller privilege, and so also what a test's administrator is said to need.
             permissions = (permission for rule in granted for permission in rules.expand(rule))

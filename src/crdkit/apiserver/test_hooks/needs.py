@@ -11,6 +11,7 @@ from crdkit.apiserver.auth.rule_resolver import Grant, RuleResolver
 from crdkit.apiserver.auth.rules import Need, PolicyRule
 from crdkit.apiserver.auth.user import ANONYMOUS, AUTHENTICATED, UNAUTHENTICATED, User
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
 from crdkit.apiserver.registry.options import flag
 from crdkit.apiserver.test_hooks.control import PREFIX
 from crdkit.apiserver.trace.trace import Trace, TraceOverflow
@@ -130,5 +131,8 @@ def _needs(request: HttpRequest) -> Iterator[Need]:
         yield Need.of(replace(info, verb="list"), "to list where the server cannot stream a list, as in 1.33")
     if (info.verb, info.resource) == ("get", "pods") and info.subresource in _STREAMS:
         yield Need.of(replace(info, verb="create"), "to open a stream from Kubernetes 1.35 on")
+    is_apply = info.verb == "patch" and not info.subresource and request.headers.get(b"content-type") == APPLY_PATCH
+    if is_apply and request.decision and not request.decision.allowed:  # Nobody has looked whether the object exists.
+        yield Need.of(replace(info, verb="create"), "to apply an object that does not exist")
     if request.effects:
         yield from request.effects.needs
