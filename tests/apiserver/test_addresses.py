@@ -16,6 +16,7 @@ from tests.support.apiserver.registry import running
     [
         ({}, "localhost:1"),
         ({"advertise_address": "2001:db8::1"}, "[2001:db8::1]:1"),
+        ({"advertise_address": "::"}, "localhost:1"),
         ({"advertise_address": "192.0.2.1", "external_hostname": "a"}, "a:1"),
         ({"external_hostname": "a:2"}, "a:2"),
     ],

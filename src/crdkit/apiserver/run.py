@@ -38,7 +38,7 @@ from crdkit.apiserver.local_webhooks import LocalCaller
 from crdkit.apiserver.observability.metrics import Metrics
 from crdkit.apiserver.proxy.forwarding import Forwarder
 from crdkit.apiserver.proxy.middleware import ProxyFilter
-from crdkit.apiserver.resources.bootstrap.address import external_address, publish_address
+from crdkit.apiserver.resources.bootstrap.address import advertised_address, external_address, publish_address
 from crdkit.apiserver.resources.bootstrap.authentication_config import publish_authentication_config
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.settings import SHUTDOWN_GRACE_SECONDS, Settings
@@ -223,7 +223,7 @@ class Server:
         self._crd_controllers = CRDControllers(self.registry)
         await self.registry.start(self._crd_controllers)
         on_close(self.registry.stop)
-        advertised = settings.options["advertise_address"] or tls.WILDCARD_HOSTS.get(ip, ip)
+        advertised = advertised_address(settings.options) or tls.WILDCARD_HOSTS.get(ip, ip)
         has_endpoints = settings.options["endpoint_reconciler_type"] != "none"
         await publish_address(self._cache, self.registry.builtin(), advertised if has_endpoints else None, port)
         if self._components:

@@ -120,6 +120,12 @@ def test_flags_that_stop_the_start(command_line: str, message: str) -> None:
         translate(command_line)
 
 
+def test_a_loopback_address_cannot_be_advertised_from_1_37_on() -> None:
+    assert "--advertise-address=127.0.0.1" in translate("--advertise-address=127.0.0.1")
+    with pytest.raises(ValueError, match="cannot use public IP"):
+        translate("--advertise-address=127.0.0.1", KubeVersion(1, 37, 0))
+
+
 def test_a_front_proxy_needs_names_if_it_shares_a_ca_with_clients(tmp_path: Path) -> None:
     for name, bodies in (("clients", "ab"), ("proxies", "bc"), ("others", "c")):
         (tmp_path / name).write_text("".join(f"-----BEGIN X-----\n{body}\n-----END X-----\n" for body in bodies))

@@ -38,8 +38,9 @@ def problems(values: Values, kube: KubeVersion) -> Iterator[str]:
     for longer, shorter in pairwise(periods):
         if periods[longer] <= periods[shorter]:
             yield f"--{longer} must be greater than --{shorter}"
-    for rule in (_flow_control, _public_address, _audit_log):
+    for rule in (_flow_control, _audit_log):
         yield from rule(values)
+    yield from _public_address(values, kube)
     yield from _logs(values, kube)
     yield from _front_proxy(values, kube)
 
@@ -54,11 +55,15 @@ def _flow_control(values: Values) -> Iterator[str]:
         yield f"--runtime-config={key}=false conflicts with --enable-priority-and-fairness=true"
 
 
-def _public_address(values: Values) -> Iterator[str]:
-    if "advertise-address" in values and values.get("endpoint-reconciler-type") != "none":
-        address, network = values["advertise-address"], parse_networks(values["service-cluster-ip-range"])[0]
-        if ip_address(address).version != network.version:
-            yield f'service IP family "{network}" must match public address family "{address}"'
+def _public_address(values: Values, kube: KubeVersion) -> Iterator[str]:
+    address = ip_address(values.get("advertise-address", "::"))
+    if address.is_unspecified or values.get("endpoint-reconciler-type") == "none":
+        return
+    network = parse_networks(values["service-cluster-ip-range"])[0]
+    if address.version != network.version:
+        yield f'service IP family "{network}" must match public address family "{address}"'
+    if kube.minor >= 37 and (address.is_loopback or address.is_link_local):
+        yield f"cannot use public IP {address} with endpoint reconciler: may not be in the loopback or link-local range"
 
 
 def _audit_log(values: Values) -> Iterator[str]:

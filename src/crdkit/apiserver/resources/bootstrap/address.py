@@ -3,6 +3,7 @@
 import re
 from collections.abc import Sequence
 from functools import partial
+from ipaddress import ip_address
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.resource import Resource
@@ -11,9 +12,15 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.options.declarations import Options
 
 
+def advertised_address(options: Options) -> str | None:
+    """Return the IP address that the options advertise. As in kube-apiserver, ``0.0.0.0`` and ``::`` are none."""
+    address = options["advertise_address"]
+    return address if address and not ip_address(address).is_unspecified else None
+
+
 def external_address(own: str, options: Options) -> str:
     """Return the ``host:port`` that discovery documents name, for a server that is reached at ``own``."""
-    if not (host := options["external_hostname"] or options["advertise_address"]):
+    if not (host := options["external_hostname"] or advertised_address(options)):
         return own
     if re.fullmatch(r"([^:]+|\[.+\]):[0-9]+", host):
         return host
