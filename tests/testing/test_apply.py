@@ -100,6 +100,8 @@ def test_rejection_has_code_reason_causes_and_file(server: Server, tmp_path: Pat
 def test_rejects_kinds_that_are_not_served(server: Server) -> None:
     with pytest.raises(Rejected, match=r'no matches for kind "Balloon" .*: apply its CRD first'):
         server.apply({**kite(), "kind": "Balloon"})
+    with pytest.raises(Rejected, match="its API is off"):
+        server.apply({"apiVersion": "coordination.k8s.io/v1beta1", "kind": "LeaseCandidate", "metadata": {"name": "a"}})
     with pytest.raises(Rejected, match="it is served as apps/v1"):
         server.apply({**kite(), "kind": "Deployment"})
 

@@ -5,7 +5,7 @@ from urllib.parse import quote
 
 from crdkit.apiextensions.crd.model import Names
 from crdkit.apimachinery.meta.status import failure
-from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apimachinery.scheme.kinds import BuiltinKind, known_kinds
 from crdkit.apiserver.discovery.catalog import APIResource, build_catalog
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.testing.errors import Rejected
@@ -63,7 +63,9 @@ def by_kind(registry: Registry, api_version: str, kind: str) -> RESTMapping:
     """Return the resource that stores objects of this apiVersion and kind. Raises `Rejected`."""
     served = {mapping.api_version: mapping for mapping in _mappings(registry, kind) if mapping.resource.kind == kind}
     if api_version not in served:
-        hint = f"it is served as {', '.join(served)}" if served else "apply its CRD first"
+        is_off = any((known.api_version, known.kind) == (api_version, kind) for known in known_kinds(registry.kube))
+        remedy = "its API is off, see the option runtime_config" if is_off else "apply its CRD first"
+        hint = f"it is served as {', '.join(served)}" if served else remedy
         raise Rejected(failure(400, "BadRequest", f'no matches for kind "{kind}" in version "{api_version}": {hint}'))
     return served[api_version]
 

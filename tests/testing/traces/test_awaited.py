@@ -174,6 +174,19 @@ def test_object_that_a_later_test_creates_was_still_missing(trace: SectionBuilde
     ]
 
 
+def test_short_wait_in_vain_is_shown_after_a_long_check_for_absence(trace: SectionBuilder) -> None:
+    trace.poll(0, 10, code=404)
+    trace.poll(10.1, 11.2, 0.1, code=404, **CONFIG_MAP)
+    assert any(line.startswith("ConfigMap default/a-config: read") for line in details(trace))
+
+
+def test_finalizer_that_a_cleanup_has_removed_is_named(trace: SectionBuilder) -> None:
+    trace.write(0, {"metadata": {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["a.test/b"]}})
+    trace.poll(1, 5)
+    trace.write(6, None, "suite")
+    assert "Its deletion was still waiting for the finalizers a.test/b." in details(trace)
+
+
 def test_missing_object_names_who_deleted_it(trace: SectionBuilder) -> None:
     trace.write(0, {})
     trace.write(0.5, None, "cleaner")

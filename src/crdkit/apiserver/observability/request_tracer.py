@@ -32,7 +32,6 @@ class RequestTracer:
         origin = _origin(request)
         authenticated = request.authenticated_user
         effects = request.effects or _NO_EFFECTS
-        decision = request.decision
         status = response.status
         if status and request.expired_user:  # The client does not get the reason.
             status = status | {"message": f"{status['message']} (the ServiceAccount token has expired)"}
@@ -47,7 +46,7 @@ class RequestTracer:
             warnings=request.warnings,
             effects=effects,
             changed=request.changed,
-            denial=Denial(request.info.verb, decision.reason) if decision and not decision.allowed else effects.denial,
+            denial=_lacking_permission(request) or effects.denial,
             seconds=seconds,
             audit_id=request.audit_id,
             fault=request.audit_annotations.get(FAULT_ANNOTATION, ""),
@@ -88,3 +87,11 @@ def _origin(request: HttpRequest) -> Origin:
     if not request.routed and request.authenticated_user in (None, ANONYMOUS) and not request.expired_user:
         return Origin.UNAUTHENTICATED
     return Origin.TEST if request.in_process else Origin.NETWORK
+
+
+def _lacking_permission(request: HttpRequest) -> Denial | None:
+    """Return a request's denial if a rule would have allowed it. No rule overrides an explicit denial."""
+    decision = request.decision
+    if decision is None or decision.allowed or decision.denied:
+        return None
+    return Denial(request.info.verb, decision.reason)

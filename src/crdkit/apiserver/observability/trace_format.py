@@ -1,5 +1,6 @@
 """Converts the entries of a trace to the lines of a trace file."""
 
+import re
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
@@ -11,7 +12,8 @@ from crdkit.apiserver.trace.entries import AnyEntry, ChangeEntry, Delivery, Note
 from crdkit.apiserver.trace.lines import NO_OBJECT, ObjectJson
 
 _MAX_WARNINGS: Final = 20
-_EMPTY_PATCHES: Final = (b"{}", b"[]")
+_EMPTY_PATCH: Final = re.compile(rb'\[\]|\{(?:"metadata":\{"resourceVersion":"\d+"\})?\}')
+"""Matches a patch that has at most a precondition."""
 
 
 class LineBuilder:
@@ -106,7 +108,7 @@ def _request_line(request: RequestEntry) -> lines.Request:
         seconds=round(request.seconds, 4) or 0,
         revisions=tuple(effects.revisions),
         dry_run=effects.is_dry_run,
-        empty_patch=info.verb == "patch" and request.body in _EMPTY_PATCHES,
+        empty_patch=info.verb == "patch" and bool(_EMPTY_PATCH.fullmatch(request.body)),
         fault=request.fault,
         dropped=effects.dropped,
         dropped_in_storage=effects.dropped_in_storage,

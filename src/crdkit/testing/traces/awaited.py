@@ -77,6 +77,7 @@ def describe(period: Period, *, is_first: bool) -> Awaited:
         details += _about_missing_object(period)
     elif period.is_wait and (target.name or states):
         details += _about_silence(period, object_ids)
+        details += _about_finalizers(states[0], period) if is_single and states else ()
     if not target.name and selection.is_known and (not isinstance(target, Wait) or target.verb):
         details += _about_near_matches(period, selection, is_empty=not states)
     if period.next_change:
@@ -354,6 +355,14 @@ def _about_silence(period: Period, object_ids: Sequence[ObjectId]) -> Iterator[s
     else:
         silence = f"Nothing in the list {'changed' if has_writes else 'was written'} {when}."
     yield f"{silence} {_describe_delivery(last, index, 'the last change')}" if last else silence
+
+
+def _about_finalizers(state: JsonObject, period: Period) -> Iterator[str]:
+    """Yield what kept a deleted object at the end of a wait, if a cleanup has removed that. Otherwise a fact has it."""
+    index = period.source
+    finalizers = items_at(state, "metadata", "finalizers") if string_at(state, "metadata", "deletionTimestamp") else []
+    if finalizers and not index.state(period.target.object_id, index.section.end):
+        yield f"Its deletion was still waiting for the finalizers {listed(map(str, finalizers))}."
 
 
 def _describe_delivery(change: ChangeLine, index: Index, noun: str) -> str:

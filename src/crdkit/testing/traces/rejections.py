@@ -85,6 +85,8 @@ def _is_routine(request: Request, index: Index) -> bool:
         return True
     if request.is_for_missing_object:  # A client looks for an object before it creates it, and until it is gone.
         return request.verb in ("get", "delete") and request.object_id in index.histories
+    if request.verb == "watch" and "sendInitialEvents is forbidden" in request.message:  # The client then lists.
+        return True
     return (request.code == 404 and not request.resource) or "NamespaceTerminating" in request.causes
 
 

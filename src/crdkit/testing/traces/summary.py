@@ -147,10 +147,19 @@ def _longest(periods: Sequence[Period]) -> list[Period]:
     first, *others = distinct
     # A client can watch its configuration for the whole run.
     minimum = max((period.seconds for period in distinct if period.reads), default=0) * _MIN_SHARE_OF_LONGEST
-    others = [period for period in others if period.has_failed or period.seconds >= minimum]
+    others = [
+        period
+        for period in others
+        if period.has_failed or period.seconds >= minimum or (period.start >= first.end and _is_in_vain(period))
+    ]
     # KUTTL reads all objects of an assertion for the same time, although one of them is missing.
     others.sort(key=lambda period: (not period.has_failed, not period.has_failed_read))
     return sorted([first, *others[: waits.MAX_SHOWN - 1]], key=lambda period: -period.seconds)
+
+
+def _is_in_vain(period: Period) -> bool:
+    """Return whether a wait was for an object that never existed. A longer one may only have checked an absence."""
+    return period.has_failed_read and period.target.object_id not in period.source.histories
 
 
 def _aim(period: Period) -> tuple[ObjectId, bool]:
