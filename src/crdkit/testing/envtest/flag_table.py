@@ -46,8 +46,8 @@ def _from_duration(text: str) -> Range:
     return Range(f"{text} and more", lambda value: value >= duration.parse(text))
 
 
-def _each(words: str, pattern: str) -> Range:
-    return Range(words, lambda items: all(re.fullmatch(pattern, item) for item in items))
+def _each(words: str, is_valid: Callable[[str], object]) -> Range:
+    return Range(words, lambda items: all(map(is_valid, items)))
 
 
 _ANY: Final = Range("", lambda _: True)
@@ -57,7 +57,7 @@ _FALSE: Final = _exactly(BOOL, "false")
 _ZERO: Final = _exactly(INT, "0")
 _POSITIVE: Final = Range("positive", lambda value: value > 0)
 _NOT_NEGATIVE: Final = Range("zero or more", lambda value: value >= 0)
-_NOT_BLANK: Final = _each("a list without blank items", r"(?s).*\S.*")
+_NOT_BLANK: Final = _each("a list without blank items", str.strip)
 
 
 class Flag(NamedTuple):
@@ -323,8 +323,8 @@ _ROWS: Final = (
         "watch-cache-sizes",
         STRINGS,
         "crdkit's watch cache is on or off for all resources",
-        _each("sizes other than 0", ".*#.*[1-9].*"),
-        valid=_each("a list of RESOURCE#SIZE", r"[^#]*#\+?[0-9]+"),
+        _each("sizes other than 0", lambda size: size.partition("#")[2].strip("+0")),
+        valid=_each("a list of RESOURCE#SIZE", re.compile(r"[^#]*#\+?[0-9]+").fullmatch),
     ),
 )
 FLAGS: Final = {flag.name: flag for flag in _ROWS}

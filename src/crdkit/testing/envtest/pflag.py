@@ -15,10 +15,15 @@ from crdkit.options.syntax import BOOLEANS
 type Values = dict[str, Any]
 """The value of each flag that is set, by its name without dashes."""
 
-_DIGITS: Final = r"0[xX](_?[0-9a-fA-F])+|0[bB](_?[01])+|0[oO]?(_?[0-7])+|0|[1-9](_?[0-9])*"
-_FLOAT: Final = r"(?i)[-+]?(([0-9]+\.?[0-9]*|\.[0-9]+)(e[-+]?[0-9]+)?|inf|infinity)|nan"
-_QUANTITY: Final = r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([numkMGTPE]|[KMGTPE]i|[eE][-+]?[0-9]+)?"
-_CSV_FIELD: Final = r'("([^"]|"")*"|[^",]*)'
+_BOOLEAN: Final = re.compile("|".join(BOOLEANS))
+_UNSIGNED: Final = re.compile(r"0[xX](_?[0-9a-fA-F])++|0[bB](_?[01])++|0[oO]?(_?[0-7])++|0|[1-9](_?[0-9])*+")
+_SIGNED: Final = re.compile(f"[-+]?({_UNSIGNED.pattern})")
+_DECIMAL: Final = re.compile("[0-9]+")
+_FLOAT: Final = re.compile(r"(?i)[-+]?(([0-9]++\.?[0-9]*+|\.[0-9]+)(e[-+]?[0-9]+)?|inf|infinity)|nan")
+_QUANTITY: Final = re.compile(r"[-+]?([0-9]++\.?[0-9]*+|\.[0-9]+)([numkMGTPE]|[KMGTPE]i|[eE][-+]?[0-9]+)?")
+_CSV_FIELD: Final = r'("([^"]|"")*+"|[^",]*+)'
+_CSV: Final = re.compile(f"{_CSV_FIELD}(,{_CSV_FIELD})*+")
+_MODULE: Final = re.compile("^[^=]++=[0-9]+")
 _MAX_PORT: Final = 65535
 
 
@@ -34,19 +39,19 @@ class Type(NamedTuple):
     """Writes a value, or an item of a list."""
 
 
-def _matching(pattern: str, reason: str, text: str) -> str:
-    if not re.fullmatch(pattern, text):
+def _matching(pattern: re.Pattern[str], reason: str, text: str) -> str:
+    if not pattern.fullmatch(text):
         raise ValueError(reason.replace("%q", quote(text)))
     return text
 
 
 def _boolean(text: str) -> bool:
-    return BOOLEANS[_matching("|".join(BOOLEANS), "strconv.ParseBool: parsing %q: invalid syntax", text)]
+    return BOOLEANS[_matching(_BOOLEAN, "strconv.ParseBool: parsing %q: invalid syntax", text)]
 
 
 def _integer(text: str, allowed: range = range(-(2**63), 2**63)) -> int:
-    function, sign = ("ParseInt", "[-+]?") if allowed.start else ("ParseUint", "")
-    _matching(f"{sign}({_DIGITS})", f"strconv.{function}: parsing %q: invalid syntax", text)
+    function, pattern = ("ParseInt", _SIGNED) if allowed.start else ("ParseUint", _UNSIGNED)
+    _matching(pattern, f"strconv.{function}: parsing %q: invalid syntax", text)
     number = int(text, 8 if re.match("[-+]?0[0-7_]", text) else 0)
     if number not in allowed:
         raise ValueError(f"strconv.{function}: parsing {quote(text)}: value out of range")
@@ -65,13 +70,13 @@ def _ip(text: str) -> str:
 
 
 def _strings(text: str) -> list[str]:
-    _matching(f"{_CSV_FIELD}(,{_CSV_FIELD})*", 'parse error: misplaced " in a field', text)
+    _matching(_CSV, 'parse error: misplaced " in a field', text)
     return next(csv.reader([text]))
 
 
 def _port_range(text: str) -> str:
     """Return ``FIRST-LAST`` for that form, for ``FIRST+OFFSET`` and for a single port."""
-    if not (match := re.fullmatch(r"\s*(?:([0-9]+)(?:-([0-9]+)|\+([0-9]+))?)?\s*", text)):
+    if not (match := re.fullmatch(r"(?:([0-9]+)(?:-([0-9]+)|\+([0-9]+))?)?", text.strip())):
         raise ValueError(f"unable to parse port range: {text}")
     if not match[1]:
         return ""
@@ -85,13 +90,11 @@ def _port_range(text: str) -> str:
 
 
 def _level(text: str) -> int:
-    return _integer(_matching("[0-9]+", "strconv.ParseUint: parsing %q: invalid syntax", text).lstrip("0") or "0")
+    return _integer(_matching(_DECIMAL, "strconv.ParseUint: parsing %q: invalid syntax", text).lstrip("0") or "0")
 
 
 def _modules(text: str) -> list[str]:
-    return [
-        _matching("[^=]+=[0-9]+", "%q does not have the pattern=N format", item) for item in text.split(",") if item
-    ]
+    return [_matching(_MODULE, "%q does not have the pattern=N format", item) for item in text.split(",") if item]
 
 
 def _pairs(text: str) -> list[str]:

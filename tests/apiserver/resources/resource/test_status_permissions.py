@@ -38,10 +38,10 @@ async def test_each_part_needs_its_permission(objects, registry, allowed, reject
     ("name", "node", "count"),
     [("system:serviceaccount:a:b", "n", 0), ("system:serviceaccount:a:b", "other", 1), ("alice", "n", 1)],
 )
-def test_a_node_permission_needs_a_service_account_on_that_node(name, node, count):
+async def test_a_node_permission_needs_a_service_account_on_that_node(name, node, count):
     user = User(name, extra={"authentication.kubernetes.io/node-name": (node,)})
     request = Request("update", "resource.k8s.io", "v1", "resourceclaims", user=user)
     authorizer = AllowOnly("associated-node:update resourceclaims/driver gpu")
-    found = list(missing_permissions(authorizer, request, ALLOCATED, ALLOCATED | {"devices": [DEVICE]}))
+    found = await missing_permissions(authorizer, request, ALLOCATED, ALLOCATED | {"devices": [DEVICE]})
     assert len(found) == count
     assert all('"gpu" is forbidden: User' in error.detail for error in found)
