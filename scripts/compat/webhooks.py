@@ -97,8 +97,9 @@ class WebhookServer(ThreadingHTTPServer):
         self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
         host = f"127.0.0.1:{self.server_port}"
         self.variables = {"WEBHOOK": f"https://{host}", "CA_BUNDLE": ca.ca_bundle, "OTHER_CA": other_ca.ca_bundle}
-        self.variables |= {"CA_PEM": ca.bundle.decode(), "CLOSED": _CLOSED}
+        self.variables |= {"CA_PEM": ca.bundle.decode()}
         self.placeholders = {value: f"${{{name}}}" for name, value in self.variables.items()} | {host: "<webhook>"}
+        self.variables["CLOSED"] = _CLOSED  # It never changes, so a recording needs no placeholder for it.
         """The strings that stand for this server's address and certificates in recordings."""
         threading.Thread(target=self.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
 

@@ -2,25 +2,19 @@
 
 import base64
 import gc
-import html
 import json
-import pprint
 import random
-import shlex
 import string
 from collections.abc import Callable
 from typing import Final
-from urllib.parse import quote, quote_plus
-from xml.sax.saxutils import escape, quoteattr
+from urllib.parse import quote
 
 import pytest
 import re2
-import yaml
 
-from crdkit.apimachinery.gocompat import fmt
-from crdkit.apimachinery.gocompat import json as go_json
-from crdkit.apiserver.trace.secrets import PLACEHOLDER, SecretValues
+from crdkit.apiserver.trace.secrets import SecretValues
 from crdkit.explore.verdicts.differences import contrast
+from tests.support.apiserver.hiding import ENCODINGS, QUOTINGS, known, starred, survivors
 from tests.support.instances import track
 
 ALPHANUMERIC: Final = string.ascii_letters + string.digits
@@ -38,33 +32,6 @@ CONTAINERS: Final[dict[str, Callable[[str], str]]] = {
     "JSON": lambda password: json.dumps({"user": "app", "password": password, "port": 5432}),
     "lines": lambda password: f"DB_USER=app\nDB_PASSWORD={password}\nDB_HOST=orders-db\n",
 }
-QUOTINGS: Final[dict[str, Callable[[str], str]]] = {
-    "none": lambda text: text,
-    "Python": repr,
-    "Python ascii": ascii,
-    "Python bytes": lambda text: repr(text.encode()),
-    "Python JSON": json.dumps,
-    "pprint": lambda text: pprint.pformat({"value": text}, width=40),
-    "Go %q": fmt.quote,
-    "Go JSON": lambda text: go_json.escape_html(go_json.encode(text)).decode(),
-    "YAML": lambda text: yaml.safe_dump({"value": text}, width=30),
-    "YAML single": lambda text: yaml.safe_dump(text, default_style="'", allow_unicode=True),
-    "YAML double": lambda text: yaml.safe_dump(text, default_style='"'),
-    "XML": escape,
-    "XML attribute": quoteattr,
-    "HTML": html.escape,
-    "shell": shlex.quote,
-    "shell backslashes": lambda text: "".join(char if char.isalnum() else f"\\{char}" for char in text),
-    "query": quote_plus,
-}
-ENCODINGS: Final[dict[str, Callable[[bytes], str]]] = {
-    "base64": lambda data: base64.b64encode(data).decode(),
-    "Basic ab": lambda data: base64.b64encode(b"ab:" + data).decode(),
-    "Basic app": lambda data: base64.b64encode(b"app:" + data).decode(),
-    "Basic root": lambda data: base64.urlsafe_b64encode(b"root:" + data + b"\n").decode(),
-    "Go %v": lambda data: f"[{' '.join(map(str, data))}]",
-    "Go %#v": lambda data: f"[]byte{{{', '.join(map(hex, data))}}}",
-}
 CONFIGURATION: Final = """\
 apiVersion: v1beta1
 kind: ClusterRoleBinding
@@ -79,22 +46,6 @@ timeToLive: 30s
 healthcheck: lightweight
 client_id: Zr8kQ2vXw9LpT4mN
 """
-
-
-def known(*values: str) -> SecretValues:
-    result = SecretValues()
-    result.add_secret({"stringData": {f"key{number}": value for number, value in enumerate(values)}})
-    return result
-
-
-def starred(values: SecretValues, text: str) -> str:
-    return PLACEHOLDER.sub("•", values.redactor().text(text))
-
-
-def survivors(copy: str, hidden: str, frame: str) -> list[str]:
-    """Return the series of three letters or digits of a copy that are still there, and are not from its frame."""
-    triples = {copy[index : index + 3] for index in range(len(copy) - 2)}
-    return sorted(triple for triple in triples if triple.isalnum() and triple in hidden and triple not in frame)
 
 
 @pytest.mark.safety

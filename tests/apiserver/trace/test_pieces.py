@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.apiserver.observability.trace_export import _without_secrets
 from crdkit.apiserver.trace.secrets import PLACEHOLDER, SecretValues
-from tests.apiserver.trace.test_copies import ENCODINGS, QUOTINGS, known, starred, survivors
+from tests.support.apiserver.hiding import ENCODINGS, QUOTINGS, known, starred, survivors
 
 FORMATS: Final = {
     "JDBC": "jdbc:oracle:thin:scott/{}@db",
