@@ -1,5 +1,6 @@
 """An OpenID issuer for the recorded cases: its documents, and the tokens that it signs."""
 
+import threading
 import time
 from collections.abc import Mapping
 from functools import cache
@@ -10,10 +11,16 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 _DISCOVERY: Final = "/.well-known/openid-configuration"
 _PUBLISHED: Final = ("rsa", "ec")
+_KEY_LOCK: Final = threading.Lock()
+
+
+def _key(name: str) -> rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey:
+    with _KEY_LOCK:  # The server fetches the keys while a case signs its first token, and both must get the same.
+        return _generated_key(name)
 
 
 @cache
-def _key(name: str) -> rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey:
+def _generated_key(name: str) -> rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey:
     return ec.generate_private_key(ec.SECP256R1()) if name == "ec" else rsa.generate_private_key(65537, 2048)
 
 
