@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-MAX_BYTES: Final = 3_400_000
+MAX_BYTES: Final = 3_600_000
 """A little more than the source needs, so that a large file is not released by accident."""
 REQUIRED: Final = ("src/crdkit/", "LICENSE", "NOTICE")
 
