@@ -57,7 +57,7 @@ def _flow_control(values: Values) -> Iterator[str]:
 
 def _public_address(values: Values, kube: KubeVersion) -> Iterator[str]:
     address = ip_address(values.get("advertise-address", "::"))
-    if address.is_unspecified or values.get("endpoint-reconciler-type") == "none":
+    if address.is_unspecified or values.get("endpoint-reconciler-type", "lease") not in ("lease", "master-count"):
         return
     network = parse_networks(values["service-cluster-ip-range"])[0]
     if address.version != network.version:
