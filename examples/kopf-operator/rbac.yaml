@@ -9,6 +9,7 @@ rules:
 - {apiGroups: [""], resources: [services], verbs: [create, list, patch, watch]}
 - {apiGroups: [apps], resources: [deployments], verbs: [create, list, patch, watch]}
 - {apiGroups: [example.com], resources: [websites], verbs: [list, patch, watch]}
+- {apiGroups: [example.com], resources: [websites/finalizers], verbs: [update]}
 - {apiGroups: [example.com], resources: [websites/status], verbs: [patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
