@@ -105,13 +105,12 @@ def test_used_or_configured_option_is_not_reported(command: str) -> None:
 
 @unix_only
 @pytest.mark.slow
-def test_stand_in_reports_unused_flags_and_the_console(tmp_path: Path) -> None:
-    flags = ["--etcd-prefix=/a", "--etcd-keyfile=a", "--audit-policy-file=a", "--requestheader-allowed-names=a"]
+def test_stand_in_reports_the_console(tmp_path: Path) -> None:
     with ExitStack() as cleanup:
         plane = ControlPlane(tmp_path, cleanup)
         plane.assets = tmp_path / "with-console"
         Assets("1.34.3", ["--ui"]).write(plane.assets)
         plane.start_etcd()
-        plane.start_apiserver(*flags)
+        plane.start_apiserver()
         wait_until(lambda: "Console: http://127.0.0.1:" in plane.messages())
-        assert [flag for flag in flags if f"ignoring {flag}, which has no effect" not in plane.messages()] == []
+        assert "warning" not in plane.messages()

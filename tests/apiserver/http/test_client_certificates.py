@@ -174,7 +174,7 @@ async def test_client_without_a_certificate_is_anonymous(server_with_client_ca: 
     assert (code, error["message"]) == (403, 'forbidden: User "system:anonymous" cannot get path "/api"')
 
 
-async def test_anonymous_can_write_without_rbac(tmp_path: Path) -> None:
+async def test_always_allow_turns_anonymous_requests_off(tmp_path: Path) -> None:
     server = Server(
         Settings(
             directory=tmp_path,
@@ -184,9 +184,9 @@ async def test_anonymous_can_write_without_rbac(tmp_path: Path) -> None:
     )
     address = await server.start()
     try:
-        code, created = await send_request(
+        code, status = await send_request(
             address.url, "POST", "/api/v1/namespaces/default/configmaps", {"metadata": {"name": "a"}}
         )
     finally:
         await server.stop(seconds=1)
-    assert (code, created["kind"]) == (201, "ConfigMap")
+    assert (code, status["reason"]) == (401, "Unauthorized")

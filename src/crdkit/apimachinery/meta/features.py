@@ -265,6 +265,12 @@ class Feature(enum.Enum):
     APPLY_KEEPS_EMPTY_CONTAINERS = "1.36", "A map or list emptied by an apply does not become null.", "1.36.3"
     FAILED_TRACKING_KEEPS_MANAGERS = "1.37", "An update whose ownership cannot be computed keeps the managedFields."
 
+    # Flags and configuration files
+    ROUTING_BY_SLICES = "1.34", "--enable-aggregator-routing reads EndpointSlices instead of Endpoints."
+    STRICTER_FLAGS = "1.35", "--log-flush-frequency must be positive, and a front proxy with a shared CA needs names."
+    ADMISSION_MANIFEST_SETTINGS = "1.36", "The configuration of webhooks and policies can name static manifests."
+    CHECKED_PUBLIC_ADDRESS = "1.37", "An advertised address that no endpoint may have stops the start."
+
     # Admission and authorization
     WEBHOOK_PATH_ESCAPED_TWICE = "1.35.11 1.36.7 1.37.3", "A %20 in the path of a webhook's URL is sent as %2520."
     OBJECTS_IN_PATCH_VALUES = "1.35.8 1.36.5 1.37", "A list or map in a policy's JSONPatch can hold Object literals."

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import find_kind
@@ -11,7 +12,6 @@ from crdkit.apiserver.storage.cache import Cache
 
 _ENDPOINTS: Final = find_kind("v1", "Endpoints")
 _SLICE: Final = find_kind("discovery.k8s.io/v1", "EndpointSlice")
-_SLICES_SINCE: Final = 34
 
 
 def find_endpoint(cache: Cache, service: JsonObject, port: int, kube: KubeVersion) -> str:
@@ -22,7 +22,9 @@ def find_endpoint(cache: Cache, service: JsonObject, port: int, kube: KubeVersio
     port_names = [item.get("name", "") for item in spec.get("ports", ()) if item["port"] == port]
     if not port_names:
         raise LookupError(f'no service port {port} found for service "{name}"')
-    for addresses, ports in (_from_slices if kube.minor >= _SLICES_SINCE else _from_endpoints)(cache, namespace, name):
+    for addresses, ports in (_from_slices if kube.has(Feature.ROUTING_BY_SLICES) else _from_endpoints)(
+        cache, namespace, name
+    ):
         numbers = [item["port"] for item in ports if item.get("name", "") == port_names[0] and "port" in item]
         if addresses and numbers:
             return f"[{addresses[0]}]:{numbers[0]}" if ":" in addresses[0] else f"{addresses[0]}:{numbers[0]}"

@@ -17,6 +17,8 @@ from crdkit.apiserver.test_hooks.control import PREFIX
 from crdkit.apiserver.trace.trace import Trace, TraceOverflow
 
 MAX_USES: Final = 100_000
+_MAX_PATH_LENGTH: Final = 2048
+"""Nothing is served at a longer path, and the ledger would keep it for the whole session."""
 _EVERYBODY: Final = (AUTHENTICATED, UNAUTHENTICATED, "system:serviceaccounts")
 _STREAMS: Final = ("exec", "attach", "portforward")
 
@@ -68,6 +70,8 @@ class NeedsLedger:
         """Record the needs of a request from the network."""
         user, sender = request.user, request.authenticated_user
         if sender is None or sender is ANONYMOUS or request.in_process or request.path.startswith(PREFIX):
+            return
+        if len(request.path) > _MAX_PATH_LENGTH:
             return
         if self._generation != self._resolver.generation or len(self._rules) > MAX_USES:
             self._generation, self._rules = self._resolver.generation, {}

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import duration
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.options.syntax import parse_networks, parse_runtime_config, parse_switches
 from crdkit.testing.envtest.pflag import Values
@@ -24,7 +25,6 @@ _DESCENDING_SECONDS: Final = {
 }
 _FLOW_CONTROL: Final = ("flowcontrol.apiserver.k8s.io/v1", "api/ga", "api/all")
 """The keys of ``--runtime-config`` that select its API. An earlier one overrides a later one."""
-_STRICTER_SINCE: Final = 35
 
 
 def problems(values: Values, kube: KubeVersion) -> Iterator[str]:
@@ -62,7 +62,7 @@ def _public_address(values: Values, kube: KubeVersion) -> Iterator[str]:
     network = parse_networks(values["service-cluster-ip-range"])[0]
     if address.version != network.version:
         yield f'service IP family "{network}" must match public address family "{address}"'
-    if kube.minor >= 37 and (address.is_loopback or address.is_link_local):
+    if kube.has(Feature.CHECKED_PUBLIC_ADDRESS) and (address.is_loopback or address.is_link_local):
         yield f"cannot use public IP {address} with endpoint reconciler: may not be in the loopback or link-local range"
 
 
@@ -92,7 +92,7 @@ def _logs(values: Values, kube: KubeVersion) -> Iterator[str]:
         for name, value in values.items():
             if name.startswith(("log-json-", "log-text-")) and value not in (False, "0"):
                 yield f"--{name}: Feature LoggingAlphaOptions is disabled"
-    if kube.minor >= _STRICTER_SINCE and values.get("log-flush-frequency", 1) <= 0:
+    if kube.has(Feature.STRICTER_FLAGS) and values.get("log-flush-frequency", 1) <= 0:
         yield "--log-flush-frequency must be positive"
 
 
@@ -101,7 +101,7 @@ def _front_proxy(values: Values, kube: KubeVersion) -> Iterator[str]:
         yield "--requestheader-uid-headers is set without specifying the standard X-Remote-Uid header"
     files = [Path(values[name]) for name in ("client-ca-file", "requestheader-client-ca-file") if name in values]
     is_open = len(files) == 2 and "requestheader-allowed-names" not in values and all(map(Path.is_file, files))
-    if is_open and kube.minor >= _STRICTER_SINCE and set.intersection(*map(_pem_blocks, files)):
+    if is_open and kube.has(Feature.STRICTER_FLAGS) and set.intersection(*map(_pem_blocks, files)):
         yield (
             "--requestheader-client-ca-file and --client-ca-file contain overlapping certificates; "
             "--requestheader-allowed-names must be specified"

@@ -9,6 +9,7 @@ import msgspec
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.validation.names import dns1123_label, dns1123_subdomain
@@ -23,8 +24,6 @@ from crdkit.apiserver.webhooks.kubeconfigs import Kubeconfig
 _V1: Final = "apiserver.config.k8s.io/v1"
 _POD_SECURITY_VERSIONS: Final = [f"pod-security.admission.config.k8s.io/v1{end}" for end in ("", "beta1", "alpha1")]
 _OLD_QUOTA_VERSIONS: Final = [f"resourcequota.admission.k8s.io/v1{end}" for end in ("beta1", "alpha1")]
-_MANIFESTS_SINCE: Final = 36
-"""The release that added static manifests. It also made the files of webhooks strict, and dropped their v1alpha1."""
 _EXEMPT_NAMES: Final[Mapping[str, Callable[[str], list[str]]]] = {
     "namespaces": dns1123_label,
     "runtimeClasses": dns1123_subdomain,
@@ -139,13 +138,13 @@ def _quota(value: Json, _kube: KubeVersion) -> tuple[LimitedResource, ...]:
 
 def _webhooks(value: Json, kube: KubeVersion) -> CredentialsByHost:
     content: _Webhooks | _OldWebhooks
-    if kube.minor >= _MANIFESTS_SINCE:
+    if kube.has(Feature.ADMISSION_MANIFEST_SETTINGS):
         content = config_files.convert_kind(value, _Webhooks, "WebhookAdmissionConfiguration", [_V1])
     elif _has_kind(value, "WebhookAdmission"):
         content = config_files.convert_kind(value, _OldWebhooks, "WebhookAdmission", [f"{_V1}alpha1"])
     else:
         content = config_files.convert_kind(value, _OldWebhooks, "WebhookAdmissionConfiguration", [_V1])
-    if not content.kube_config_file and kube.minor >= _MANIFESTS_SINCE:
+    if not content.kube_config_file and kube.has(Feature.ADMISSION_MANIFEST_SETTINGS):
         return CredentialsByHost()
     if not (path := Path(content.kube_config_file)).is_absolute():
         problem = errors.invalid(ROOT / "kubeConfigFile", content.kube_config_file, "must be an absolute file path")
@@ -155,7 +154,7 @@ def _webhooks(value: Json, kube: KubeVersion) -> CredentialsByHost:
 
 
 def _policies(kind: str, value: Json, kube: KubeVersion) -> None:
-    if kube.minor >= _MANIFESTS_SINCE:
+    if kube.has(Feature.ADMISSION_MANIFEST_SETTINGS):
         config_files.convert_kind(value, _Policies, kind, [_V1])
 
 
