@@ -268,7 +268,7 @@ class Feature(enum.Enum):
     # Flags and configuration files
     ROUTING_BY_SLICES = "1.34", "--enable-aggregator-routing reads EndpointSlices instead of Endpoints."
     STRICTER_FLAGS = "1.35", "--log-flush-frequency must be positive, and a front proxy with a shared CA needs names."
-    ADMISSION_MANIFEST_SETTINGS = "1.36", "The configuration of webhooks and policies can name static manifests."
+    ADMISSION_MANIFEST_SETTINGS = "1.36", "Admission files can name static manifests, are strict, and lack v1alpha1."
     CHECKED_PUBLIC_ADDRESS = "1.37", "An advertised address that no endpoint may have stops the start."
 
     # Admission and authorization

@@ -22,9 +22,8 @@ def find_endpoint(cache: Cache, service: JsonObject, port: int, kube: KubeVersio
     port_names = [item.get("name", "") for item in spec.get("ports", ()) if item["port"] == port]
     if not port_names:
         raise LookupError(f'no service port {port} found for service "{name}"')
-    for addresses, ports in (_from_slices if kube.has(Feature.ROUTING_BY_SLICES) else _from_endpoints)(
-        cache, namespace, name
-    ):
+    read = _from_slices if kube.has(Feature.ROUTING_BY_SLICES) else _from_endpoints
+    for addresses, ports in read(cache, namespace, name):
         numbers = [item["port"] for item in ports if item.get("name", "") == port_names[0] and "port" in item]
         if addresses and numbers:
             return f"[{addresses[0]}]:{numbers[0]}" if ":" in addresses[0] else f"{addresses[0]}:{numbers[0]}"
