@@ -68,7 +68,7 @@ class BuiltinKind:
     needs_gate: bool
     """Whether the kind is not even served without its gate."""
     needed_by: tuple[str, ...]
-    """What keeps kube-apiserver from getting ready without the kind: admission plugins, or the ``server`` itself."""
+    """The parts of kube-apiserver that need the kind to get ready: admission plugins, or the ``server`` itself."""
 
     @property
     def resource_path(self) -> str:

@@ -22,4 +22,4 @@ class PluginContext:
     params: ParamSource
     has_local_webhooks: bool
     settings: Mapping[str, Any]
-    """What the configuration file sets for each plugin."""
+    """The settings of each plugin in the configuration file."""

@@ -33,7 +33,7 @@ class Need(NamedTuple):
     permission: PolicyRule
     namespace: str
     reason: str = ""
-    """What it is needed for, such as ``to set blockOwnerDeletion``, unless it is that for the request's own verb."""
+    """The purpose, such as ``to set blockOwnerDeletion``. It is empty for the request's own verb."""
 
     @classmethod
     def of(cls, request: RequestAttributes, reason: str = "") -> Need:

@@ -33,7 +33,7 @@ class Cluster(Protocol):
     controllers: bool
     """Whether the built-in controllers run."""
     plugin_settings: Mapping[str, Any]
-    """What the configuration file sets for each admission plugin, in a type of that plugin."""
+    """The settings of each admission plugin in the configuration file, in its own type."""
 
     def resolve_kind(self, api_version: str, kind: str) -> ResourceInfo | None:
         """Return the resource that serves a kind, or None if it is not served."""

@@ -18,7 +18,7 @@ class Permission:
     resource: str
     """The resource, such as ``deployments`` or ``deployments/status``, or a URL such as ``/metrics``."""
     name: str
-    """The name of one object, if the user's rules tell objects apart."""
+    """The name of one object, if the user's rules have ``resourceNames``."""
     rule: str
     """The rule that grants it, such as ``ClusterRole manager, rules[2]``. It is empty if the permission is missing."""
     request: str

@@ -97,7 +97,9 @@ class Pieces:
                 starts = [start for start in starts if first and last and first[0] <= start <= last[-1]]
             if starts:
                 yield starts[0], starts[-1] + _SHORT
-        for mark in ELLIPSIS.finditer(data) if _has_ellipsis(data) else ():
+        if not _has_ellipsis(data):
+            return
+        for mark in ELLIPSIS.finditer(data):
             before, after = mark.span()
             for length in range(_CUT, _MAX_CUT):
                 if length <= before and data[before - length : before - length + _CUT] in self._heads:
@@ -151,10 +153,11 @@ def _encoded(data: bytes, pieces: Sequence[Pieces]) -> Iterator[tuple[int, int]]
 
     has_cuts = _has_ellipsis(data)
     has_any = has_piece(decoded_words(set(BASE64.findall(data))))  # Few texts have, and all at once is much faster.
-    for match in BASE64.finditer(data) if has_any or has_cuts else ():
-        is_cut = has_cuts and touches_ellipsis(data, *match.span())
-        if (has_any or is_cut) and has_piece(decoded_words([match[0]]), is_cut):
-            yield match.span()
+    if has_any or has_cuts:
+        for match in BASE64.finditer(data):
+            is_cut = has_cuts and touches_ellipsis(data, *match.span())
+            if (has_any or is_cut) and has_piece(decoded_words([match[0]]), is_cut):
+                yield match.span()
     for match in byte_lists(data):
         if has_piece(decoded_numbers(NUMBER.findall(match[0])), touches_ellipsis(data, *match.span())):
             yield match.span()

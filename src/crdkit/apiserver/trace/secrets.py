@@ -199,7 +199,9 @@ class Redactor:
         """
         if isinstance(value, dict):
             result = {name: item if name in kept else self.strings(item, kept) for name, item in value.items()}
-            for name in ("name", "image") if "image" in value else ():
+            if "image" not in value:  # It is no container.
+                return result
+            for name in ("name", "image"):
                 if isinstance(text := value.get(name), str) and result[name] != text:
                     result[name] = _hidden(self._groups, self._style, text, is_name=True)
             return result
@@ -483,7 +485,9 @@ def _values(secret: Json) -> Iterator[bytes]:
     else:
         fields = [([name], value) for name, value in secret.items()] if isinstance(secret, dict) else []
     for path, content in fields:
-        for _, value in paths.scalars(content) if path[:1] in (["data"], ["stringData"]) else ():
+        if path[:1] not in (["data"], ["stringData"]):
+            continue
+        for _, value in paths.scalars(content):
             is_encoded = path[0] == "data" and isinstance(value, str)
             yield _decoded(value) if is_encoded else str(value).encode(errors="replace")
 

@@ -13,7 +13,7 @@ from crdkit.testing.envtest.pflag import BOOL, DURATION, INT, IP, STRING, STRING
 
 
 class Effect(enum.Enum):
-    """What the stand-in does about a flag."""
+    """The effect of a flag on the stand-in."""
 
     APPLIED = enum.auto()
     INERT = enum.auto()

@@ -1,4 +1,4 @@
-"""What the recorded cases of pod groups and Workloads leave out: deep trees, disabled fields and the controller."""
+"""Pod groups and Workloads beyond the recorded cases: deep trees, disabled fields and the controller."""
 
 import pytest
 
